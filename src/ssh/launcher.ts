@@ -16,7 +16,8 @@ export interface JobState {
 export interface Launcher {
   /** Starts a job without waiting for it. Does nothing if a job of that name is running. */
   begin(name: string, argv: readonly string[]): Promise<void>;
-  state(name: string): Promise<JobState>;
+  /** With `mayWait`, a launcher that can will answer when the job ends, or after two seconds. */
+  state(name: string, mayWait?: boolean): Promise<JobState>;
   /** Returns the job's last output lines. */
   output(name: string): Promise<string>;
   /** Removes a finished job. */
@@ -43,7 +44,7 @@ export function machineLauncher(host: Host, lacksRoot: () => Promise<boolean>): 
   };
   return {
     begin: async (name, argv) => (await launcher()).begin(name, argv),
-    state: async (name) => (await launcher()).state(name),
+    state: async (name, mayWait) => (await launcher()).state(name, mayWait),
     output: async (name) => (await launcher()).output(name),
     clear: async (name) => (await launcher()).clear(name),
   };
@@ -51,9 +52,8 @@ export function machineLauncher(host: Host, lacksRoot: () => Promise<boolean>): 
 
 /** Runs jobs as transient systemd units, which outlive the SSH connection. */
 export function systemdLauncher(host: Host): Launcher {
-  const queryState = async (name: string): Promise<JobState> => parseUnitState(host, await showUnit(host, name));
   return {
-    state: queryState,
+    state: async (name, mayWait) => parseUnitState(host, await showUnit(host, name, mayWait)),
     begin: async (name, argv) => {
       // The script frees the name of a finished unit and leaves a running one alone.
       const { code, stderr } = await runAsRoot(
@@ -118,9 +118,17 @@ esac
 exec systemd-run --quiet --unit="$unit" --description="$unit" --property=RemainAfterExit=yes --setenv=LANG=C.UTF-8 -- "$@"
 `;
 
-function showUnit(host: Host, name: string) {
-  const properties = 'LoadState,ActiveState,SubState,ExecMainStatus,Result';
-  return host.run(['systemctl', 'show', '-p', properties, unitName(name)], systemdDeadline);
+// $1 is the unit, and the rest is the command to run afterwards. A tail without --pid fails, so nothing waits.
+export const awaitUnitScript = `
+pid=$(systemctl show -p MainPID --value "$1" 2>/dev/null); shift
+[ "\${pid:-0}" = 0 ] || timeout 2 tail -s 0.02 --pid="$pid" -f /dev/null 2>/dev/null
+exec "$@"
+`;
+
+function showUnit(host: Host, name: string, mayWait = false) {
+  const show = ['systemctl', 'show', '-p', 'LoadState,ActiveState,SubState,ExecMainStatus,Result', unitName(name)];
+  const wait = mayWait ? ['sh', '-c', awaitUnitScript, 'rabbitctl', unitName(name)] : [];
+  return host.run([...wait, ...show], systemdDeadline);
 }
 
 /** Throws Unavailable if systemd does not answer: an unknown state must not count as running. */

@@ -49,12 +49,15 @@ export async function runJob(
   // These two end within seconds, so a longer pause would be a large part of them.
   const every = job === 'stop' || job === 'start' ? 500 : 1000;
   let code: number | undefined;
+  let isSeenRunning = false;
   await context.wait(
     async () => {
       await begin();
-      const now = await member.launcher.state(name);
+      // The first answer comes at once, so that the operator sees what is happening.
+      const now = await member.launcher.state(name, isSeenRunning);
       code = now.state === 'absent' ? 1 : now.code;
-      return now.state === 'running' ? jobText(context, job) : true;
+      isSeenRunning = now.state === 'running';
+      return isSeenRunning ? jobText(context, job) : true;
     },
     { every, helps: (error) => error instanceof Unavailable || error instanceof TimedOut },
   );

@@ -6,6 +6,7 @@ import { pluginChangeScript, toolScript } from '../../../src/machines/broker/too
 import { rabbitVersion } from '../../../src/machines/packages/package-manager.ts';
 import { outageLockScript } from '../../../src/runs/lock/outage-lock.ts';
 import type { Output } from '../../../src/ssh/host.ts';
+import { awaitUnitScript } from '../../../src/ssh/launcher.ts';
 import { asOwnerScript, asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.ts';
 import { toolStops } from './invariants.ts';
 import { beginJob, installer } from './jobs.ts';
@@ -60,6 +61,7 @@ const scripts: readonly (readonly [string, Program])[] = [
     },
   ],
   ...restartScripts,
+  [awaitUnitScript, (world, node, [, ...show]) => run(world, node, show)],
   [
     'rabbitctl-given-up-$1',
     (_world, node, [joined]) => {

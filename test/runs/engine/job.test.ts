@@ -58,6 +58,17 @@ it('is started once and awaited', async () => {
   expect(calls).toEqual(['begin']);
 });
 
+it('lets the machine wait for its end, but only after it was shown as running', async () => {
+  const { launcher } = machine();
+  const waits: boolean[] = [];
+  const state: Launcher['state'] = (name, mayWait = false) => {
+    waits.push(mayWait);
+    return launcher.state(name);
+  };
+  await runJob(contextOf({ ...launcher, state }), 'install', ['apt-get']);
+  expect(waits).toEqual([false, false, true, true, true]);
+});
+
 it('is awaited if an earlier attempt started it', async () => {
   const { launcher, calls } = machine({ state: 'running' });
   await runJob(contextOf(launcher), 'install', ['apt-get']);

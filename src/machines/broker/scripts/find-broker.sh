@@ -49,8 +49,8 @@ name_in_settings() {
 # Prints the environment of process $1. Root of a default container may not read it, but shares the container's variables.
 environment_of() { tr '\0' '\n' 2>/dev/null <"/proc/$1/environ" || env | grep ^RABBITMQ_; }
 
-# Prints the value of variable $1 in `environment`.
-variable() { printf '%s\n' "$environment" | sed -n "s/^$1=//p" | tail -1 | tr -d "\"'"; }
+# Prints the value of variable $1 in `environment`. Most are not set, and the processes would be half of a probe's time.
+variable() { case $environment in *"$1="*) printf '%s\n' "$environment" | sed -n "s/^$1=//p" | tail -1 | tr -d "\"'" ;; esac; }
 
 is_node() {
   open=$(ls -l "/proc/$1/fd" 2>/dev/null | sed -n 's,.* -> .*/\([^/ ]*@[^/ ]*\)/.*,\1,p; s,_upgrade\.log$,.log,; s,.* -> .*/\([^/ ]*@[^/ ]*\)\.log$,\1,p' | sort -u)

@@ -79,7 +79,7 @@ read_environment() {
 # Prints the setting $1, or else $2. The environment file is read, not run: its owner must not gain root.
 path_in_settings() {
   value=$(variable "RABBITMQ_$1")
-  [ -n "$value" ] || value=$(sed -n "s/^ *\(export \)\{0,1\}\(RABBITMQ_\)\{0,1\}$1=//p" "$env_file" 2>/dev/null | tail -1 | tr -d "\"'{}")
+  [ -n "$value" ] || ! grep -qs "$1=" "$env_file" || value=$(sed -n "s/^ *\(export \)\{0,1\}\(RABBITMQ_\)\{0,1\}$1=//p" "$env_file" 2>/dev/null | tail -1 | tr -d "\"'{}")
   case $value in
     '$HOME'/* | \~/*) value=$broker_home/${value#*/} ;;
     '$RABBITMQ_HOME'/*) value=$installation/${value#*/} ;;
