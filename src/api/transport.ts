@@ -7,6 +7,7 @@ import type { Endpoint, HttpConnectionSettings } from './api-settings.ts';
 import { createConnector } from './connector.ts';
 import type { HttpRequest, HttpResponse } from './http-message.ts';
 import { bulkRequests } from './management-api.ts';
+import { withLateOptimising } from './parser-tiering.ts';
 import { type HttpProxy, parseProxy } from './proxy.ts';
 
 /** Enough for a command's parallel requests, few enough for a busy node. */
@@ -50,7 +51,7 @@ export class Transport {
           this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)));
           onConnect?.();
           // undici's types ask for a Socket, but any Duplex works.
-          done(null, socket as Socket);
+          withLateOptimising(() => done(null, socket as Socket));
         },
         (error: Error) => done(error, null),
       );
