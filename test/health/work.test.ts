@@ -33,6 +33,13 @@ it('lists only the virtual host that a monitoring system asks about', async () =
   expect((await workOf('health --nagios --vhosts v1 --skip deprecated-features')).lists).toEqual(['queues/v1']);
 });
 
+it('asks only for the queues of --queues if no other check needs a list', async () => {
+  const skipped = 'leaders,mirrors,leases,queue-length,unacknowledged,deprecated-features';
+  const { stdout, requests } = await workOf(`health --nagios --queues q1,none -p v1 --skip ${skipped}`);
+  expect(stdout).toMatch(/; none in v1 does not exist/);
+  expect(requests.filter((request) => request.startsWith('GET queues'))).toEqual([expect.stringContaining('&name=')]);
+});
+
 it('finds deprecated features outside --vhosts, and in a list of its own if that of the statistics hangs', async () => {
   expect((await workOf('health --nagios --vhosts v1')).stdout).toContain('queue_master_locator is in use');
   const list = ({ query }: { readonly query?: { readonly disable_stats?: boolean } }) => {

@@ -1,5 +1,6 @@
 import { ApiRefused } from '../../api/errors.ts';
 import { type ManagementApi, path } from '../../api/management-api.ts';
+import { narrowedTo } from '../../api/name-filter.ts';
 import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.ts';
 import { hasQueueTotals } from '../../api/unlisted-queues.ts';
 import { collectItems } from '../../async/items.ts';
@@ -337,9 +338,11 @@ export async function checkNamedQueues({ nodes }: Snapshot, wanted: NamedQueues)
 async function findQueues(api: ManagementApi, { vhost, names, minConsumers }: NamedQueues): Promise<readonly Queue[]> {
   const wanted = new Set<string | undefined>(names);
   const found: Queue[] = [];
-  const list = (await hasQueueTotals(api)) ? queueItemsWithDown : queueItems;
-  for await (const batch of list(api, vhost, [minConsumers === undefined ? 'name' : 'consumers']))
-    found.push(...batch.filter(({ name }) => wanted.has(name)));
+  const columns = [minConsumers === undefined ? 'name' : 'consumers'];
+  const list = (await hasQueueTotals(api))
+    ? queueItemsWithDown(api, vhost, columns)
+    : queueItems(narrowedTo(api, 'queues', names), vhost, columns);
+  for await (const batch of list) found.push(...batch.filter(({ name }) => wanted.has(name)));
   return found;
 }
 
