@@ -66,6 +66,7 @@ const tail = `
   connections. On those versions rabbitctl asks only the AMQP 1.0 connections. Before 3.8.16, \`user\` stays empty.
 - \`list_consumers\` over HTTP includes AMQP consumers of streams, which the tool omits. Neither lists consumers that use the
   stream protocol: \`list_stream_consumers\` does.
+- \`list_consumers\` and \`list_channels\` print pids in CSV where \`erl_call\` works; from 4.1.5 the tool crashes on them.
 - Options may be spelled with underscores (\`--apply_to\`).
 - Errors say what to do next. With a JSON formatter they are JSON on stderr. Exit codes match the tool's, except
   for the rows above.
