@@ -1,4 +1,5 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { onManyNodes } from '../cli/declaration/many-nodes.ts';
 import { requestedFormatter } from '../cli/flags/global.ts';
 import { oneOf } from '../cli/flags/input.ts';
 import type { Node } from '../cluster/cluster.ts';
@@ -43,6 +44,8 @@ export default class Status extends BaseCommand<typeof Status> {
     if (flags.unit.endsWith('ib') || !['string', 'json', 'erlang'].includes(requestedFormatter(flags) ?? 'string'))
       return undefined;
     const { statusOnNode } = await import('../status/status-on-node.ts');
-    return statusOnNode(node, { format, unit: flags.unit, timeout: settings.timeout.value, signal });
+    // Among several nodes, the banner is a part of each node's answer.
+    const heading = onManyNodes(Status, flags) && !flags.quiet && !flags.silent ? `${this.banner()}\n` : '';
+    return statusOnNode(node, { format, heading, unit: flags.unit, timeout: settings.timeout.value, signal });
   }
 }

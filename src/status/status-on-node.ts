@@ -12,12 +12,14 @@ import { statusText } from './status-text.ts';
 interface StatusRequest extends Pick<Question, 'timeout' | 'signal'> {
   readonly format: 'text' | 'json' | 'erlang';
   readonly unit: MemoryUnit;
+  /** Precedes any output but JSON. */
+  readonly heading: string;
 }
 
 /** The answer of `status` without the node tool. Returns undefined and throws like `askNode`. */
 export async function statusOnNode(
   node: Node,
-  { format, unit, ...limits }: StatusRequest,
+  { format, unit, heading, ...limits }: StatusRequest,
 ): Promise<Result | undefined> {
   const source =
     format === 'erlang'
@@ -26,16 +28,19 @@ export async function statusOnNode(
   const answer = await askNode(node, { ...source, ...limits, command: 'status' });
   if (answer === undefined || !knowsToolOutput(answer.version)) return undefined;
   const { version, term } = answer;
-  if (format === 'erlang') return rawText(String(term));
+  if (format === 'erlang') return rawText(heading + String(term));
   const status = readStatus(fieldsOf(term), version);
   if (!isUsual(status)) return undefined;
-  if (format === 'text') return toolText(node.name, status, unit, version);
+  if (format === 'text') {
+    const text = toolText(node.name, status, unit, version);
+    return text === undefined ? undefined : value(heading + text);
+  }
   const { tags } = status;
   const hasTagObject = tags !== undefined && tags.length > 0 && hasFeature(version, 'one_json_encoder');
   return value({ ...statusJson(status), ...(hasTagObject && { tags: fieldsOf(tags) }) });
 }
 
-function toolText(node: string, status: NodeStatus, unit: MemoryUnit, version: string): Result | undefined {
+function toolText(node: string, status: NodeStatus, unit: MemoryUnit, version: string): string | undefined {
   const { sockets_used: _, ...withoutSockets } = status.file_descriptors ?? {};
   const shown = {
     ...status,
@@ -45,8 +50,8 @@ function toolText(node: string, status: NodeStatus, unit: MemoryUnit, version: s
     ...(status.file_descriptors && !hasFeature(version, 'status_sockets') && { file_descriptors: withoutSockets }),
   };
   const text = statusText(node, shown, unit);
-  if (!hasFeature(version, 'status_begins_with_tags')) return value(text);
-  return status.tags?.length === 0 ? value(`[]\n${text}`) : undefined;
+  if (!hasFeature(version, 'status_begins_with_tags')) return text;
+  return status.tags?.length === 0 ? `[]\n${text}` : undefined;
 }
 
 /** The node tools have a text of their own, or crash, if a monitor has no value. They print other tags in other ways. */

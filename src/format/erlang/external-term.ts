@@ -120,9 +120,11 @@ function decode(reader: ByteReader): Term {
   switch (tag) {
     case 70:
       return new Float(reader.take(8).readDoubleBE());
-    case 88: {
+    // Before OTP 23, a pid has the tag 103.
+    case 88:
+    case 103: {
       const [node, id, serial] = [decode(reader) as Atom, reader.unsigned(4), reader.unsigned(4)];
-      return new Opaque(`<${node.name}.${reader.unsigned(4)}.${id}.${serial}>`);
+      return new Opaque(`<${node.name}.${reader.unsigned(tag === 88 ? 4 : 1)}.${id}.${serial}>`);
     }
     case 97:
       return reader.unsigned(1);

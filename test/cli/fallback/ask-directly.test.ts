@@ -89,7 +89,7 @@ it.each(['list_channels --formatter string', 'list_channels pid global_prefetch_
 it('status --all-nodes asks each node directly', async () => {
   const node = await broker({ 'GET nodes': [{ name: 'rabbit@mq1', running: true }] });
   const tool = nodeTool(node.url, { erlCall: answer(status()) });
-  expect((await run(['--config', tool.config, 'status', '--all-nodes'])).stdout).toContain('OS: Linux');
+  expect((await run(['--config', tool.config, 'status', '--all-nodes'])).stdout).toMatch(/Status of node.*OS: Linux/s);
   expect(tool.calls()).toMatchObject([{ tool: 'erl_call' }]);
 });
 
