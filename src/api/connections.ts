@@ -24,9 +24,10 @@ export interface Connection {
 export const listConnections = (...args: Parameters<typeof connectionItems>): Promise<readonly Connection[]> =>
   collectItems(connectionItems(...args));
 
-/** Streaming version of `listConnections`. */
-export function connectionItems(api: ManagementApi, columns?: readonly string[]): Items<Connection> {
-  return streamItems(api, path`connections`, { columns: columnList(columns) });
+/** Streaming version of `listConnections`. The list of one virtual host needs the statistics. */
+export function connectionItems(api: ManagementApi, columns?: readonly string[], vhost?: string): Items<Connection> {
+  const from = vhost === undefined ? path`connections` : path`vhosts/${vhost}/connections`;
+  return streamItems(api, from, { columns: columnList(columns) });
 }
 
 /** Selects the connections or channels of one virtual host, or all of them. They need the column `vhost`. */
@@ -111,9 +112,10 @@ export interface Channel {
   readonly [column: string]: unknown;
 }
 
-/** Streams the channels of all virtual hosts visible to the user. The data is up to 5 s old. */
-export function channelItems(api: ManagementApi, columns?: readonly string[]): Items<Channel> {
-  return streamItems(api, path`channels`, { columns: columnList(columns) });
+/** Streams the channels of one virtual host, or of all visible to the user. The data is up to 5 s old. */
+export function channelItems(api: ManagementApi, columns?: readonly string[], vhost?: string): Items<Channel> {
+  const from = vhost === undefined ? path`channels` : path`vhosts/${vhost}/channels`;
+  return streamItems(api, from, { columns: columnList(columns) });
 }
 
 /** A session of AMQP 1.0. Each outgoing link is a consumer. */

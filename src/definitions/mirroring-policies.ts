@@ -15,7 +15,7 @@ import { visible } from '../format/visible.ts';
 import { keysFor, patternMatches } from '../queues/policies.ts';
 import { isKeptClassic, lackingFeature, reasonOfLease, reasonToStay } from '../queues/quorum/convert.ts';
 import { candidatesFor, type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.ts';
-import { policyDefinitionOf, type VhostPolicies } from '../queues/rules/policy.ts';
+import { mayHaveKey, policyDefinitionOf, type VhostPolicies } from '../queues/rules/policy.ts';
 import { hasFederationKey } from '../queues/rules/routes.ts';
 import { type ConversionChoices, queueTypeFor } from '../run-options/conversion.ts';
 import { commandToType } from '../text/advice.ts';
@@ -51,53 +51,52 @@ export async function findMirroringPolicies(
   kept?: string,
   choices: ConversionChoices = {},
 ): Promise<readonly MirroringPolicy[]> {
-  const found: MirroringPolicy[] = [];
   const lists = {
     policies: await listPolicies(api, only, 'policies'),
     'operator-policies': await listPolicies(api, only, 'operator-policies'),
   };
-  for (const kind of ['policies', 'operator-policies'] as const) {
-    const all = lists[kind];
-    for (const vhost of new Set(all.filter(mirrors).map((policy) => policy.vhost ?? '/'))) {
-      const queues = await listQueues(api, vhost, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments']);
-      const policies = allGiven(
-        'policy',
-        all.filter((policy) => policy.vhost === vhost),
-      ).map(withDefaults);
-      const own = (list: readonly Policy[]) => list.filter((policy) => policy.vhost === vhost);
-      const both = { policies: own(lists.policies), operatorPolicies: own(lists['operator-policies']) };
-      const leased = await leasedQueues(api, vhost, queues, both, version, queueTypeFor(choices, vhost) === 'quorum');
-      found.push(...analyse(policies, queues, leased, version, kept).map((one) => ({ ...one, kind, vhost })));
-    }
-  }
-  return found;
-}
-
-/** Returns why a migration leaves each queue classic because of `expires`, if it does. */
-async function leasedQueues(
-  api: ManagementApi,
-  vhost: string,
-  queues: readonly Queue[],
-  both: VhostPolicies,
-  version: string,
-  convertsConsumed: boolean,
-) {
-  const hasLease =
-    convertsConsumed ||
-    [...both.policies, ...both.operatorPolicies].some(({ definition = {} }) => 'expires' in definition);
-  const asksConsumers = hasLease && !(await hasStatisticsDisabled(api));
-  const consumed = new Set(asksConsumers ? await consumedQueues(api, vhost) : []);
-  const policyOf = (queue: Queue) => (hasLease ? policyDefinitionOf(queue, both, version) : {});
-  return new Map(
-    queues.map((queue) => [queue, reasonOfLease(queue, policyOf(queue), consumed.has(queue.name), convertsConsumed)]),
+  const vhostsOf = (all: readonly Policy[]) => [...new Set(all.filter(mirrors).map(({ vhost = '/' }) => vhost))];
+  const vhosts = vhostsOf(Object.values(lists).flat());
+  if (vhosts.length === 0) return [];
+  const scope = vhosts.length === 1 ? vhosts[0] : undefined;
+  const listed = await listQueues(api, scope, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments']);
+  const queuesIn = Map.groupBy(listed, ({ vhost }) => scope ?? vhost);
+  const own = (list: readonly Policy[], vhost: string) => list.filter((policy) => policy.vhost === vhost);
+  const convertsConsumed = (vhost: string) => queueTypeFor(choices, vhost) === 'quorum';
+  const leasing = Object.values(lists).flatMap((all) => all.filter(({ definition = {} }) => 'expires' in definition));
+  const hasLease = (vhost: string) => convertsConsumed(vhost) || own(leasing, vhost).length > 0;
+  const consumed = vhosts.some(hasLease) && !(await hasStatisticsDisabled(api)) ? await consumedQueues(api, scope) : [];
+  const consumedIn = Map.groupBy(consumed, ({ vhost }) => scope ?? vhost);
+  return (['policies', 'operator-policies'] as const).flatMap((kind) =>
+    vhostsOf(lists[kind]).flatMap((vhost) => {
+      const queues = queuesIn.get(vhost) ?? [];
+      const policies = allGiven('policy', own(lists[kind], vhost)).map(withDefaults);
+      const both = { policies: own(lists.policies, vhost), operatorPolicies: own(lists['operator-policies'], vhost) };
+      const leased = leasedQueues(queues, both, consumedIn.get(vhost) ?? [], version, convertsConsumed(vhost));
+      return analyse(policies, queues, leased, version, kept).map((one) => ({ ...one, kind, vhost }));
+    }),
   );
 }
 
+/** Returns why a migration leaves each queue classic because of `expires`, if it does. */
+function leasedQueues(
+  queues: readonly Queue[],
+  both: VhostPolicies,
+  consumed: readonly Queue[],
+  version: string,
+  convertsConsumed: boolean,
+) {
+  const names = new Set(consumed.map(({ name }) => name));
+  const leaseOf = (queue: Queue) =>
+    reasonOfLease(queue, policyDefinitionOf(queue, both, version), names.has(queue.name), convertsConsumed);
+  return new Map(queues.filter(mayHaveKey(both, 'expires')).map((queue) => [queue, leaseOf(queue)]));
+}
+
 /** Without the tag monitoring, the list of consumers has only the user's own, but the counts of the queues have all. */
-async function consumedQueues(api: ManagementApi, vhost: string): Promise<readonly (string | undefined)[]> {
+async function consumedQueues(api: ManagementApi, vhost: string | undefined): Promise<readonly Queue[]> {
   if (canSeeAllObjects(await getCurrentUser(api)))
-    return (await collectItems(consumerItems(api, vhost, ['queue']))).map(({ queue }) => queue?.name);
-  return (await listQueues(api, vhost, ['consumers'])).filter(({ consumers }) => consumers).map(({ name }) => name);
+    return (await collectItems(consumerItems(api, vhost, ['queue']))).flatMap(({ queue }) => queue ?? []);
+  return (await listQueues(api, vhost, ['consumers'])).filter(({ consumers }) => consumers);
 }
 
 const mirrors = ({ definition = {} }: Policy): boolean => 'ha-mode' in definition;

@@ -120,7 +120,9 @@ export async function judgeByFacts(
   ]);
   const outcomes = vhosts.flatMap((vhost) => {
     const lifetimes = [own.get(vhost) ?? new Map(), operator.get(vhost) ?? new Map()] as const;
+    const patterns = changedPatterns(vhost);
     return (queues.get(vhost) ?? []).flatMap((listed) => {
+      if (patterns.every((pattern) => patternMatches(pattern, listed.name ?? '') === false)) return [];
       const queue = { ...listed, vhost, name: listed.name ?? '', type: typeOfQueue(listed) };
       // An MQTT queue for QoS 0 stores nothing.
       if (queue.type === 'mqtt_qos0') return [];

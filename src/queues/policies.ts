@@ -176,16 +176,20 @@ const applyToByQueueType: Readonly<Record<string, string>> = {
  * differently or be slow.
  */
 export function patternMatches(pattern: string, name: string): boolean | undefined {
-  if (!compiled.has(pattern)) compiled.set(pattern, compile(bytesOf(pattern)));
-  const both = pattern + name;
-  if (!/[^ -~]/.test(both)) return compiled.get(pattern)?.test(name);
+  const { expression, isPlain } = compiled.getOrInsertComputed(pattern, prepare);
+  if (isPlain && !unusual.test(name)) return expression?.test(name);
   // Whether a non-ASCII byte is a letter depends on character tables.
-  if (/[\0-\x1f\x7f]/.test(both) || /\\[wW]/.test(pattern)) return undefined;
-  return compiled.get(pattern)?.test(bytesOf(name));
+  if (/[\0-\x1f\x7f]/.test(pattern + name) || /\\[wW]/.test(pattern)) return undefined;
+  return expression?.test(bytesOf(name));
 }
 
+/** False only if the policy's pattern certainly does not match the name. */
+export const mayMatch = ({ pattern = '' }: Policy, name: string): boolean => patternMatches(pattern, name) !== false;
+
 /** A plan matches each policy against thousands of queues. */
-const compiled = new Map<string, RegExp | undefined>();
+const compiled = new Map<string, ReturnType<typeof prepare>>();
+const prepare = (pattern: string) => ({ expression: compile(bytesOf(pattern)), isPlain: !unusual.test(pattern) });
+const unusual = /[^ -~]/;
 const bytesOf = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
 
 function compile(bytes: string): RegExp | undefined {

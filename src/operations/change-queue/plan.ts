@@ -125,7 +125,7 @@ function changeQueues(vhost: VhostSurvey, change: Change, version: string, deliv
         arguments: converted.get(queue.name) ?? queue.arguments ?? {},
       })),
     },
-    { version, selects: (name) => converted.has(name), convertsLeased: true, deliveryLimit },
+    { version, selectsName: (name) => converted.has(name), convertsLeased: true, deliveryLimit },
   );
   const conversions = new Map(conversion.queues.map((queue) => [queue.name, queue]));
   const queues = possible.map(({ queue, types, args }): PlannedQueue => {

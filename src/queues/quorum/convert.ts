@@ -5,6 +5,7 @@ import type { Policy, PolicyKind } from '../../api/policies.ts';
 import type { Queue } from '../../api/queues.ts';
 import { highDeliveryLimit } from '../../run-options/conversion.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
+import { mayMatch } from '../policies.ts';
 import { planLaterQueues } from './later-queues.ts';
 import {
   candidatesFor,
@@ -39,7 +40,9 @@ export interface VhostObjects {
 }
 
 export interface ConversionOptions extends ConversionTarget {
-  /** Chooses among the classic queues; all by default. `policies` names the queue's policy and operator policy. */
+  /** Chooses among the classic queues before their policies are matched; all by default. */
+  readonly selectsName?: (name: string) => boolean;
+  /** Chooses among those; all by default. `policies` names the queue's policy and operator policy. */
   readonly selects?: (name: string, policies: readonly string[], mirrored: boolean) => boolean;
   /** Goes into the policy of each converted queue that has no delivery limit. */
   readonly deliveryLimit?: number | undefined;
@@ -96,14 +99,14 @@ export interface VhostConversion {
 
 /** Works out how the classic queues of one virtual host become quorum queues. Pure; the result is plain data. */
 export function convertVhost(objects: VhostObjects, options: ConversionOptions): VhostConversion {
-  const { version, selects = () => true } = options;
+  const { version, selectsName = () => true, selects = () => true } = options;
   const policies = {
     policies: objects.policies.map(withDefaults),
     'operator-policies': objects.operatorPolicies.map(withDefaults),
   };
   const consumed = new Set(objects.consumers?.map(({ queue }) => queue?.name));
   const drafts = objects.queues
-    .filter((queue) => typeOfQueue(queue) === 'classic')
+    .filter((queue) => typeOfQueue(queue) === 'classic' && selectsName(queue.name ?? ''))
     .map((queue) => draftQueue(queue, policies, options, consumed.has(queue.name)))
     .filter(({ queue: { name, before, mirrored } }) =>
       selects(name, [before.policy ?? [], before.operatorPolicy ?? []].flat(), mirrored),
@@ -250,13 +253,14 @@ export const lackingFeature = ({ arguments: args = {} }: Queue, version: string)
 function draftPolicy(
   queue: Queue,
   source: 'policy' | 'operator policy',
-  policies: readonly FullPolicy[],
+  all: readonly FullPolicy[],
   movedArguments: Settings,
   target: ConversionTarget,
   defaults: Settings = {},
 ): { current: FullPolicy | undefined; need: PolicyNeed; changes: readonly Change[] } {
   const { version } = target;
   const { name = '', arguments: args = {} } = queue;
+  const policies = all.filter((policy) => mayMatch(policy, name));
   const deadLetters = (keys: Settings) => 'dead-letter-exchange' in keys || 'x-dead-letter-exchange' in args;
   const reported = source === 'policy' ? queue.policy : queue.operator_policy;
   const { policy: current, certain } = currentPolicy(

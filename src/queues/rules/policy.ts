@@ -4,6 +4,7 @@ import type { ManagementApi } from '../../api/management-api.ts';
 import { listPolicies, type Policy } from '../../api/policies.ts';
 import type { Queue } from '../../api/queues.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
+import { mayMatch } from '../policies.ts';
 import { typeOfQueue } from '../quorum/convert.ts';
 import { currentPolicy, withDefaults } from '../quorum/policies.ts';
 import { mergeDefinitions, type Settings } from '../quorum/settings.ts';
@@ -16,12 +17,26 @@ export interface VhostPolicies {
 /** Returns the merged keys of a queue's policy and operator policy. */
 export function policyDefinitionOf(queue: Queue, vhost: VhostPolicies, version: string): Settings {
   const user = { name: queue.name ?? '', type: typeOfQueue(queue) };
-  const definition = (policies: readonly Policy[], reported: Queue['policy']) =>
-    currentPolicy(policies.map(withDefaults), { ...user, reported }, version).policy?.definition;
+  const definition = (policies: readonly Policy[], reported: Queue['policy']) => {
+    const matching = policies.filter((policy) => mayMatch(policy, user.name)).map(withDefaults);
+    return currentPolicy(matching, { ...user, reported }, version).policy?.definition;
+  };
   return mergeDefinitions(
     definition(vhost.policies, queue.policy),
     definition(vhost.operatorPolicies, queue.operator_policy),
   );
+}
+
+/**
+ * Returns a test for the queues that may have one of these keys, from an argument or a policy. It matches only the
+ * policies with such a key, so ask it before `policyDefinitionOf` when searching all queues.
+ */
+export function mayHaveKey(vhost: VhostPolicies, ...keys: readonly string[]): (queue: Queue) => boolean {
+  const givers = [...vhost.policies, ...vhost.operatorPolicies].filter(({ definition = {} }) =>
+    keys.some((key) => key in definition),
+  );
+  return ({ name = '', arguments: args = {} }) =>
+    keys.some((key) => `x-${key}` in args) || givers.some((policy) => mayMatch(policy, name));
 }
 
 /** Throws API errors. */

@@ -17,11 +17,26 @@ export interface RoutingExchange {
 
 /** Throws API errors. */
 export async function readRoutes(api: ManagementApi, vhost: string): Promise<Routes> {
-  const [exchanges, bindings, policies] = await Promise.all([
+  const [routing, policies] = await Promise.all([listRouting(api, vhost), listPolicies(api, vhost)]);
+  return routesOf(routing, policies);
+}
+
+interface Routing {
+  readonly exchanges: readonly Exchange[];
+  readonly bindings: readonly Binding[];
+}
+
+/** Lists the exchanges and bindings of one virtual host, or of all. Throws API errors. */
+export async function listRouting(api: ManagementApi, vhost: string | undefined): Promise<Routing> {
+  const [exchanges, bindings] = await Promise.all([
     collectItems(exchangeItems(api, vhost, ['name', 'type', 'arguments', 'policy'])),
     listBindings(api, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments']),
-    listPolicies(api, vhost),
   ]);
+  return { exchanges, bindings };
+}
+
+/** The lists are those of one virtual host. */
+export function routesOf({ exchanges, bindings }: Routing, policies: readonly Policy[]): Routes {
   const routes = new Map<string, RoutingExchange & { bindings: Binding[] }>();
   for (const { name = '', type = '', arguments: args, policy } of exchanges) {
     if (name === '' || name.startsWith(temporaryPrefix)) continue;

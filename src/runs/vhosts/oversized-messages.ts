@@ -67,17 +67,20 @@ export function oversizedFindings(
 /**
  * Returns what the statistics show of the queues that are not empty now. A message from the time of a higher limit is
  * older than any sample, so later messages do not matter. Waits up to 15 s for the first sample of a new queue.
+ * `statistics` that the caller has just read save the first request.
  */
 export async function sampleBacklogs(
   api: ManagementApi,
   vhost: string,
   queues: readonly Queue[],
   sleep = systemClock.sleep,
+  statistics?: readonly Queue[],
 ): Promise<readonly SampledBacklog[]> {
   const filled = queues.filter(({ messages, exclusive, type }) => messages !== 0 && !exclusive && type !== 'stream');
   if (filled.length === 0) return [];
   for (let seconds = 0; ; seconds++) {
-    const rows = new Map((await listQueues(api, vhost, ['messages', 'message_bytes'])).map((row) => [row.name, row]));
+    const listed = (seconds === 0 && statistics) || (await listQueues(api, vhost, ['messages', 'message_bytes']));
+    const rows = new Map(listed.map((row) => [row.name, row]));
     const backlogs = filled.map(({ name = '', messages }) => {
       const { message_bytes: bytes, messages: sampled } = rows.get(name) ?? {};
       return typeof bytes === 'number' ? { name, messages: sampled, bytes } : { name, messages, bytes: undefined };

@@ -4,7 +4,13 @@
 import type { Queue } from '../../../api/queues.ts';
 import { isDeclarable } from '../../../definitions/own-objects.ts';
 import { typeOfQueue } from '../../../queues/quorum/convert.ts';
-import { deadLetterRoute, limitOf, policyDefinitionOf, type VhostPolicies } from '../../../queues/rules/policy.ts';
+import {
+  deadLetterRoute,
+  limitOf,
+  mayHaveKey,
+  policyDefinitionOf,
+  type VhostPolicies,
+} from '../../../queues/rules/policy.ts';
 import { type Routes, reachedQueues } from '../../../queues/rules/routes.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { isTemporary } from './record.ts';
@@ -29,7 +35,7 @@ export function keptQueues(
 ): readonly PlannedQueue[] {
   if (replaced.length === 0) return [];
   const names = new Set(replaced.map(({ name }) => name));
-  return vhost.queues.flatMap((queue): PlannedQueue[] => {
+  return vhost.queues.filter(mayHaveKey(vhost, 'expires', 'dead-letter-exchange')).flatMap((queue): PlannedQueue[] => {
     const { name = '', arguments: args = {}, messages, message_bytes: bytes } = queue;
     if (names.has(name) || typeof messages !== 'number' || !canBeHeld(queue)) return [];
     const definition = policyDefinitionOf(queue, vhost, version);

@@ -2,7 +2,7 @@ import type { RunFinding } from '../../../checks/preflight/verdict.ts';
 import { joinQueues } from '../../../checks/queue-list.ts';
 import { isDurableClassic, typeOfQueue } from '../../../queues/quorum/convert.ts';
 import { canRelaxUntyped } from '../../../queues/quorum/redeclaration.ts';
-import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.ts';
+import { deadLetterRoute, limitOf, mayHaveKey, policyDefinitionOf } from '../../../queues/rules/policy.ts';
 import type { Selection } from '../../../run-options/migration.ts';
 import { about, finding } from '../../vhosts/findings.ts';
 import { relaxCheck } from './client-checks.ts';
@@ -67,7 +67,7 @@ const quorumRisks = [
 function leasedQueues(vhost: VhostSurvey, plan: VhostPlan, version: string) {
   const consumed = new Set(vhost.consumers.map(({ queue }) => queue?.name));
   const staying = new Set(plan.queues.filter(({ outcome }) => outcome === 'stays').map(({ name }) => name));
-  return vhost.queues.filter((queue) => {
+  return vhost.queues.filter(mayHaveKey(vhost, 'expires')).filter((queue) => {
     if (typeOfQueue(queue) !== 'classic' || !isCopied(queue)) return false;
     const policy = policyDefinitionOf(queue, vhost, version);
     const delays = !consumed.has(queue.name) && deadLetterRoute(queue.arguments, policy).exchange !== undefined;

@@ -21,9 +21,9 @@ export interface Endpoint {
 }
 
 /** Needs the statistics. Throws API errors. */
-export async function listEndpoints(api: ManagementApi): Promise<readonly Endpoint[]> {
+export async function listEndpoints(api: ManagementApi, only?: string): Promise<readonly Endpoint[]> {
   const found: Endpoint[] = [];
-  for await (const connections of connectionItems(api, ['vhost', 'client_properties']))
+  for await (const connections of connectionItems(api, ['vhost', 'client_properties'], only))
     for (const { vhost = '', client_properties: properties } of connections) {
       const { endpoint_name: name, 'nservicebus.rabbitmq_version': version } = asRecord(properties);
       if (typeof name === 'string' && /^\d/.test(String(version)))

@@ -3,22 +3,17 @@ import {
   type ClientConnection,
   type Consumer,
   channelItems,
-  consumerItems,
+  inVhost,
   listClientConnections,
 } from '../../../api/connections.ts';
 import { listFeatureFlags } from '../../../api/feature-flags.ts';
-import { allGiven } from '../../../api/given.ts';
 import { type LimitValues, listVhostLimits } from '../../../api/limits.ts';
-import type { ManagementApi } from '../../../api/management-api.ts';
 import { type ClusterNode, listNodes } from '../../../api/nodes.ts';
 import { hasReadOnlyOperatorPolicies, hasStatisticsDisabled } from '../../../api/overview.ts';
 import { listParameters } from '../../../api/parameters.ts';
-import { listVhostPermissions, type Permission } from '../../../api/permissions.ts';
-import { listPolicies } from '../../../api/policies.ts';
-import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.ts';
+import type { Permission } from '../../../api/permissions.ts';
 import { whoAmI } from '../../../api/users.ts';
-import { checkVhost, defaultQueueTypeOf, givenVhost, listVhosts, type Vhost } from '../../../api/vhosts.ts';
-import { systemClock } from '../../../async/clock.ts';
+import { checkVhost, defaultQueueTypeOf, givenVhost, listVhosts } from '../../../api/vhosts.ts';
 import { collectItems } from '../../../async/items.ts';
 import { askEach } from '../../../checks/facts/node-queries.ts';
 import { loggedFeatures } from '../../../checks/features/features.ts';
@@ -28,15 +23,16 @@ import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../../checks/su
 import type { Cluster } from '../../../cluster/cluster.ts';
 import type { VhostObjects } from '../../../queues/quorum/convert.ts';
 import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.ts';
-import { type Routes, readRoutes } from '../../../queues/rules/routes.ts';
-import { countColumns, findWithheld, type Withheld } from '../../../queues/withheld-messages.ts';
+import type { Routes } from '../../../queues/rules/routes.ts';
+import type { Withheld } from '../../../queues/withheld-messages.ts';
 import { figuresByTool } from '../../../status/node-figures.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../versions/config-settings.ts';
 import { isDenied } from '../../../versions/version-requirements.ts';
 import { dropsWhileKeptOut, entersAs } from '../../vhosts/link-uris.ts';
-import { type SampledBacklog, sampleBacklogs } from '../../vhosts/oversized-messages.ts';
+import type { SampledBacklog } from '../../vhosts/oversized-messages.ts';
 import { type Endpoint, listEndpoints } from './nservicebus.ts';
+import { readVhostObjects } from './vhost-objects.ts';
 
 /** The facts that a migration is planned from. */
 export interface MigrationSurvey {
@@ -108,35 +104,35 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
       listNodes(api, hasStatistics ? nodeColumns : ['name', 'running']),
       listFeatureFlags(api),
       listVhosts(api),
-      listVhostLimits(api),
+      listVhostLimits(api, only),
+      // The list of one virtual host comes from the statistics, which lack a new connection.
       listClientConnections(api),
-      hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'])) : [],
+      hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'], only)) : [],
+      // A link of another virtual host may enter this one.
       listParameters(api),
       hasReadOnlyOperatorPolicies(api),
     ]);
-  const settings = await readSettings(cluster, nodes);
-  const endpoints = hasStatistics && connections.length > 0 ? await listEndpoints(api) : [];
-  const vhosts: VhostSurvey[] = [];
-  for (const vhost of all.filter(({ name }) => only === undefined || name === only)) {
-    if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) givenVhost(vhost);
-    const isOwn = (item: { readonly vhost?: string }) => item.vhost === vhost.name;
-    const found = await surveyVhost(api, vhost, hasStatistics);
-    const sized = hasFeature(rabbitmq, 'shovels_drop_oversized_messages') ? found.queues : [];
-    vhosts.push({
+  const selected = all.filter(({ name }) => only === undefined || name === only);
+  if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) for (const vhost of selected) givenVhost(vhost);
+  const names = selected.map(({ name = '' }) => name);
+  const [settings, endpoints, objects] = await Promise.all([
+    readSettings(cluster, nodes),
+    hasStatistics && connections.some(inVhost(only)) ? listEndpoints(api, only) : [],
+    readVhostObjects(api, names, { version: rabbitmq, hasStatistics }),
+  ]);
+  const vhosts = objects.map((found, at): VhostSurvey => {
+    const isOwn = inVhost(found.name);
+    return {
       ...found,
-      backlogs: await sampleBacklogs(api, found.name, sized),
+      defaultQueueType: defaultQueueTypeOf(selected[at] ?? {}),
       limits: limits.find(isOwn)?.value ?? {},
       connections: connections.filter(isOwn),
       endpoints: endpoints.filter(isOwn),
       channels: channels.filter(isOwn),
-      linksWithOwnLogin: parameters
-        .filter((one) => entersAs(one, vhost.name ?? '', user))
-        .map(({ name = '' }) => ({ name })),
-      exchangeShovels: parameters
-        .filter((one) => dropsWhileKeptOut(one, vhost.name ?? ''))
-        .map(({ name = '' }) => name),
-    });
-  }
+      linksWithOwnLogin: parameters.filter((one) => entersAs(one, found.name, user)).map(({ name = '' }) => ({ name })),
+      exchangeShovels: parameters.filter((one) => dropsWhileKeptOut(one, found.name)).map(({ name = '' }) => name),
+    };
+  });
   return {
     cluster: cluster.name,
     version: rabbitmq,
@@ -220,59 +216,6 @@ const nodeColumns = [
   ...['name', 'running', 'being_drained', 'partitions', 'enabled_plugins', 'applications', 'log_files', 'config_files'],
   ...['mem_used', 'mem_limit', 'mem_alarm', 'disk_free', 'disk_free_limit', 'disk_free_alarm'],
 ];
-
-async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: boolean) {
-  const { name = '' } = vhost;
-  const [queues, policies, operatorPolicies, permissions, consumers, routes] = await Promise.all([
-    readQueues(api, name, hasStatistics),
-    listPolicies(api, name),
-    listPolicies(api, name, 'operator-policies'),
-    listVhostPermissions(api, name),
-    hasStatistics ? collectItems(consumerItems(api, name)) : [],
-    readRoutes(api, name),
-  ]);
-  // A migration writes all these again, some after it has deleted them.
-  allGiven('queue', queues);
-  allGiven('policy', [...policies, ...operatorPolicies]);
-  allGiven('permission', permissions);
-  for (const { bindings } of routes.values()) allGiven('binding', bindings);
-  const defaultQueueType = defaultQueueTypeOf(vhost);
-  const withheld = await findWithheld(api, name, queues, hasStatistics ? systemClock.sleep : undefined);
-  return { name, defaultQueueType, queues, withheld, policies, operatorPolicies, permissions, consumers, routes };
-}
-
-/** Definitions and counts are current. The statistics, which are seconds old, add sizes, mirrors and policy names. */
-async function readQueues(api: ManagementApi, vhost: string, hasStatistics: boolean): Promise<readonly Queue[]> {
-  const slow = ['messages', 'message_bytes', 'policy', 'operator_policy', 'slave_nodes', 'synchronised_slave_nodes'];
-  const [queues, statistics] = await Promise.all([
-    listEveryQueue(api, vhost, [
-      'type',
-      'durable',
-      'auto_delete',
-      'exclusive',
-      'arguments',
-      'policy',
-      ...countColumns,
-      'state',
-    ]),
-    hasStatistics ? listQueues(api, vhost, slow) : [],
-  ]);
-  const byName = new Map(statistics.map((queue) => [queue.name, queue]));
-  return queues.map((queue) => {
-    const { messages: sampled, ...known }: Queue = byName.get(queue.name) ?? {};
-    const size = Number(known.message_bytes) / Number(sampled);
-    const bytes = queue.messages === 0 ? 0 : Math.round(Number(queue.messages) * size);
-    return {
-      // 4.x omits a policy that a queue does not have.
-      ...(known.message_bytes !== undefined && { policy: null, operator_policy: null }),
-      ...known,
-      // Only a queue that does not answer has neither a state nor a count.
-      ...(queue.messages === undefined && { state: 'down' }),
-      ...queue,
-      message_bytes: Number.isFinite(bytes) ? bytes : undefined,
-    };
-  });
-}
 
 /** Adds memory and disk from the node tool. The checks report a node that still lacks them. */
 async function withFigures(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<readonly ClusterNode[]> {

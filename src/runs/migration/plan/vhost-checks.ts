@@ -7,7 +7,7 @@ import { typeOfQueue } from '../../../queues/quorum/convert.ts';
 import { currentPolicy, withDefaults } from '../../../queues/quorum/policies.ts';
 import { type Change, featureOf } from '../../../queues/quorum/settings.ts';
 import { permitsAll } from '../../../queues/rules/entrance.ts';
-import { limitOf, policyDefinitionOf } from '../../../queues/rules/policy.ts';
+import { limitOf, mayHaveKey, policyDefinitionOf } from '../../../queues/rules/policy.ts';
 import { lengthLimitsOf, overflowInMove } from '../../../queues/rules/room.ts';
 import { droppableFeatures } from '../../../run-options/conversion.ts';
 import { commandToType } from '../../../text/advice.ts';
@@ -294,7 +294,9 @@ function expiry({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPla
 
 function queueExpiry(vhost: VhostSurvey, version: string): (queue: Queue) => number {
   const kinds = [vhost.policies.map(withDefaults), vhost.operatorPolicies.map(withDefaults)];
+  const mayExpire = mayHaveKey(vhost, 'expires');
   return (queue) => {
+    if (!mayExpire(queue)) return Number.POSITIVE_INFINITY;
     const user = { name: queue.name ?? '', type: typeOfQueue(queue) };
     const reported = [queue.policy, queue.operator_policy];
     const found = kinds.map(

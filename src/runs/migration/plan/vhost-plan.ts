@@ -95,9 +95,8 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   const { into, policy, drop } = selection;
   const pattern = new RegExp(selection.pattern ?? '');
   const byName = new Map(vhost.queues.map((queue) => [queue.name, queue]));
+  const selectsName = (name: string) => pattern.test(name) && !isKeptClassic(name, selection['keep-classic']);
   const selects = (name: string, policies: readonly string[], mirrored: boolean) =>
-    pattern.test(name) &&
-    !isKeptClassic(name, selection['keep-classic']) &&
     (policy === undefined || policies.includes(policy)) &&
     (!selection.mirrored || (mirrored && lackingFeature(byName.get(name) ?? {}, version) === undefined));
   const deliveryLimit = deliveryLimitToSet(selection, version);
@@ -105,6 +104,7 @@ export function planVhost(survey: MigrationSurvey, vhost: VhostSurvey, selection
   const { notInherited, ...conversion } = convertVhost(vhost, {
     version,
     drop,
+    selectsName,
     selects,
     deliveryLimit,
     convertsConsumed: given === 'quorum',

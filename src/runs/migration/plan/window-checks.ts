@@ -3,7 +3,7 @@ import type { Queue } from '../../../api/queues.ts';
 import { joinNames } from '../../../checks/finding.ts';
 import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.ts';
 import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.ts';
-import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.ts';
+import { deadLetterRoute, limitOf, mayHaveKey, policyDefinitionOf } from '../../../queues/rules/policy.ts';
 import { commandToType } from '../../../text/advice.ts';
 import { about, advisingSelection, finding } from '../../vhosts/findings.ts';
 import { isDueSoon, withheldBlockers, withheldList } from '../../vhosts/withheld-findings.ts';
@@ -18,7 +18,7 @@ export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: str
   const converted = convertedQueues(plan);
   const names = new Set(converted.map(({ name }) => name));
   const held = new Set([...converted, ...plan.kept].map(({ name }) => name));
-  const senders = vhost.queues.filter((queue) => {
+  const senders = vhost.queues.filter(mayHaveKey(vhost, 'dead-letter-exchange')).filter((queue) => {
     if (held.has(queue.name ?? '') || queue.exclusive) return false;
     return fallsIntoGap(deadLetterRoute(queue.arguments, policyDefinitionOf(queue, vhost, version)), names);
   });
@@ -72,7 +72,9 @@ function lockOutLosses(
   const policyOf = (queue: Queue) => policyDefinitionOf(queue, vhost, version);
   const limit = (queue: Queue) => deliveryLimitOf(queue, policyOf(queue), version) ?? Number.POSITIVE_INFINITY;
   const inUse = vhost.queues.filter(({ name, messages }) => consumed.has(name) || (held.has(name) && messages !== 0));
-  const bystanders = inUse.filter((queue) => !held.has(queue.name) && !queue.exclusive && !queue.auto_delete);
+  const bystanders = inUse
+    .filter((queue) => !held.has(queue.name) && !queue.exclusive && !queue.auto_delete)
+    .filter(mayHaveKey(vhost, 'delivery-limit', 'message-ttl'));
   const withoutRetry = bystanders.filter((queue) => limit(queue) === 0);
   const shortTtl = 1000 * Math.max(60, 3 * seconds);
   return [
