@@ -1,8 +1,10 @@
 import { addAbortSignal, Readable } from 'node:stream';
 import { AccessRefused } from '../api/errors.ts';
+import type { Queue } from '../api/queues.ts';
 import { mapNotFound } from '../api/refusals.ts';
 import { getExchange } from '../api/topology.ts';
 import { type CurrentUser, getCurrentUser } from '../api/users.ts';
+import { allInOrder } from '../async/side-by-side.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { CliError, DataError, Interrupted } from '../errors.ts';
 import { counted } from '../format/prose.ts';
@@ -66,8 +68,9 @@ const maxLineLength = 260 * 2 ** 20;
 export async function loadMessages(request: LoadRequest, context: LoadContext): Promise<number> {
   const { vhost, amqpUrl: url } = request;
   const { cluster, signal, note } = context;
-  const target = await checkTarget(request, cluster);
-  const [user, { dropping, reach, surelyReach }] = await Promise.all([
+  const found = await checkTarget(request, cluster);
+  const [target, user, { dropping, reach, surelyReach }] = await allInOrder([
+    found && withLease(cluster, vhost, found),
     getCurrentUser(cluster.api),
     findReach(request, cluster),
   ]);
@@ -124,18 +127,18 @@ Keep a consumer on the queue. A delay queue has no consumer, so it must be a cla
 
 /** Returns the target if it is a queue. Throws DataError if the target does not exist. */
 async function checkTarget({ vhost, target }: LoadRequest, cluster: Cluster) {
-  if ('queue' in target) {
-    const queue = await findQueue(cluster, vhost, target.queue);
-    const [{ rabbitmq }, policies] = await Promise.all([cluster.version(), readVhostPolicies(cluster.api, vhost)]);
-    const policy = policyDefinitionOf(queue, policies, rabbitmq);
-    const expires = limitOf('expires', queue.arguments, policy);
-    return { name: target.queue, type: queue.type, expires };
-  }
+  if ('queue' in target) return { ...(await findQueue(cluster, vhost, target.queue)), name: target.queue };
   await mapNotFound(
     getExchange(cluster.api, vhost, target.exchange || 'amq.default'),
     (cause) => new DataError(`There is no exchange "${target.exchange}" in virtual host "${vhost}"`, { cause }),
   );
   return undefined;
+}
+
+async function withLease(cluster: Cluster, vhost: string, queue: Queue & { name: string; type: string }) {
+  const [{ rabbitmq }, policies] = await Promise.all([cluster.version(), readVhostPolicies(cluster.api, vhost)]);
+  const expires = limitOf('expires', queue.arguments, policyDefinitionOf(queue, policies, rabbitmq));
+  return { name: queue.name, type: queue.type, expires };
 }
 
 /** Returns the queues that would drop their oldest messages, and those that a message reaches. Other full queues stop a load by refusing. */
@@ -208,7 +211,7 @@ function atLine<T>(error: T, line: number, source: string): T {
 
 /** Opens the queue's entrance, and warns of consumers that cannot retry through it. Throws AccessRefused. */
 async function openForLoad({ cluster: { api }, note }: LoadContext, vhost: string, queue: string): Promise<string> {
-  const exchange = await openEntrance(api, vhost, queue).catch((refusal: unknown) => {
+  const opened = openEntrance(api, vhost, queue).catch((refusal: unknown) => {
     if (!(refusal instanceof AccessRefused)) throw refusal;
     throw new AccessRefused(refusal.message, {
       hint: `Keeping the routing keys needs all permissions for exchange ${entranceOf(queue)}, and write for the queue.\nWith the queue's name as --routing-key, messages without a CC header need only write for amq.default.`,
@@ -216,7 +219,7 @@ async function openForLoad({ cluster: { api }, note }: LoadContext, vhost: strin
       cause: refusal,
     });
   });
-  const permissions = await visiblePermissions(api, vhost);
+  const [exchange, permissions] = await allInOrder([opened, visiblePermissions(api, vhost)]);
   for (const { problem, advice } of refusedRetries(permissions ?? [], vhost, [queue]))
     note(`Warning: ${problem}\n${advice}`);
   if (permissions === undefined)

@@ -27,3 +27,10 @@ export async function mapSideBySide<Item, Made>(
   if (failures.length > 0) throw failures[0];
   return results;
 }
+
+/** Like `Promise.all`, but waits for all, and throws the failure of the first in the list, whichever came first. */
+export async function allInOrder<const All extends readonly unknown[]>(promises: All) {
+  for (const outcome of await Promise.allSettled<readonly unknown[]>(promises))
+    if (outcome.status === 'rejected') throw outcome.reason;
+  return Promise.all(promises);
+}

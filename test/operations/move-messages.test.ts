@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { toStored } from '../../src/checks/preflight/verdict.ts';
 import { Unavailable } from '../../src/errors.ts';
@@ -286,4 +287,24 @@ it.each([
     scene.answers['policies/shop'] = [{ name: 'all', pattern, definition: { 'ha-mode': 'all' } }];
   });
   expect(verdicts.find(({ check }) => check === 'mirrors')?.level).toBe(level);
+});
+
+it('the plan and the run of a move send their independent reads side by side', async () => {
+  const scene = new MoveScene();
+  scene.dead.messages = 201;
+  const { api } = scene.cluster;
+  const { request } = api;
+  // Requests that are open together get their answers together, so each round is one round trip.
+  let [rounds, round]: [number, Promise<unknown> | undefined] = [0, undefined];
+  api.request = async (...call) => {
+    round ??= setImmediate().then(() => ([rounds, round] = [rounds + 1, undefined]));
+    await round;
+    return request(...call);
+  };
+  const { plan } = await scene.plan();
+  const planned = rounds;
+  await moveMessages.run(scene.engine(plan));
+  expect(scene.orders.messages).toBe(201);
+  expect(planned).toBeLessThanOrEqual(5);
+  expect(rounds - planned).toBeLessThanOrEqual(19);
 });

@@ -6,6 +6,7 @@ import { listQueues } from '../../api/queues.ts';
 import { isFound, mapMissingRoute } from '../../api/refusals.ts';
 import { getUser, whoAmI } from '../../api/users.ts';
 import { systemClock } from '../../async/clock.ts';
+import { allInOrder } from '../../async/side-by-side.ts';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
@@ -159,8 +160,7 @@ export async function alarmText(api: ManagementApi): Promise<string | undefined>
 
 /** Only the run can find that permissions are missing if the user is external or no administrator. */
 export async function checkPermissions(api: ManagementApi, vhost: string): Promise<readonly RunFinding[]> {
-  const user = await whoAmI(api);
-  const permissions = await visiblePermissions(api, vhost);
+  const [user, permissions] = await allInOrder([whoAmI(api), visiblePermissions(api, vhost)]);
   if (permissions === undefined || permissions.some((row) => row.user === user)) return [];
   if (!(await isFound(getUser(api, user)))) return [];
   const grant = commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost });

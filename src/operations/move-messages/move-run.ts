@@ -51,6 +51,8 @@ export class MoveRun {
   faultAt = Number.NEGATIVE_INFINITY;
   /** ms since 1970, when messages last moved. */
   changedAt = Number.NEGATIVE_INFINITY;
+  /** The source and the targets as a new run has found them: good for their settings, not for their counts. */
+  surveyed: readonly CountedQueue[] | undefined;
   #began = { at: 0, moved: 0 };
   #reportedAt = Number.NEGATIVE_INFINITY;
 
@@ -71,6 +73,7 @@ export class MoveRun {
     const stored = await readProgress(this.api, this.engine.run);
     if (stored === undefined) {
       const queues = await this.queues(this.options.source, ...this.targets);
+      this.surveyed = queues;
       await this.save({ before: queues.map(({ name, counts }) => ({ queue: name, messages: counts.messages })) });
     } else [this.progress, this.changedAt] = [stored, this.engine.clock.now()];
     this.#began = { at: this.engine.clock.now(), moved: this.progress.moved };

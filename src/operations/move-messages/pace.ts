@@ -1,3 +1,4 @@
+import { allInOrder } from '../../async/side-by-side.ts';
 import { TimedOut } from '../../errors.ts';
 import { quorumCountLagMs } from '../../queues/message-counts.ts';
 import { hasLateRoom } from '../../queues/rules/queue-facts.ts';
@@ -26,9 +27,8 @@ export class Pace {
     let [room, hint] = [0, checkHealth()];
     const ask = async () => {
       hint = checkHealth();
-      const alarm = await alarmText(run.api);
+      const [alarm, [target]] = await allInOrder([alarmText(run.api), run.queues(name)]);
       if (alarm !== undefined) return alarm;
-      const [target] = await run.queues(name);
       // A resumed run does not know the last batches of the process before it.
       if (hasLateRoom(target) && this.#sent.length === 0 && !run.areCountsCurrent) return countsPending;
       const shown = this.roomIn(target);

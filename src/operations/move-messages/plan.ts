@@ -2,6 +2,7 @@ import { listNodes } from '../../api/nodes.ts';
 import { getCurrentUser } from '../../api/users.ts';
 import { checkVhost } from '../../api/vhosts.ts';
 import { systemClock } from '../../async/clock.ts';
+import { allInOrder } from '../../async/side-by-side.ts';
 import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { RunNodes } from '../../cluster/stored-runs/member.ts';
@@ -53,10 +54,14 @@ export async function planMove(
   const { api } = cluster;
   const { vhost, to } = moveOptionsOf(options);
   await checkVhost(api, vhost);
-  const [alarm, permissions] = await Promise.all([alarmText(api), checkPermissions(api, vhost)]);
+  // The next step needs the version, which the cluster remembers.
+  const [alarm, permissions] = await allInOrder([alarmText(api), checkPermissions(api, vhost), cluster.version()]);
   const alarms = alarm === undefined ? [] : [blocker(`${alarm}\nFor the remedy: ${commandToType('health')}`)];
-  const count = () => (to === undefined ? planOrigins(cluster, options, signal) : planShovels(cluster, options, to));
-  const { verdicts, ...work }: Planned = permissions.length > 0 ? { verdicts: [] } : await count();
+  const count = async (): Promise<Planned> => {
+    if (permissions.length > 0) return { verdicts: [] };
+    return to === undefined ? planOrigins(cluster, options, signal) : planShovels(cluster, options, to);
+  };
+  const [{ verdicts, ...work }, absent] = await allInOrder([count(), noteAbsent(api)]);
   return {
     plan: {
       cluster: cluster.name,
@@ -64,7 +69,7 @@ export async function planMove(
       members: members.map(({ name }) => name),
       nodes: [],
       ...work,
-      ...(await noteAbsent(api)),
+      ...absent,
       toDo: work.move?.messages ? ['move', 'clean-up'] : [],
     },
     verdicts: [
@@ -80,7 +85,7 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
   const { vhost, limit = Number.POSITIVE_INFINITY } = wanted;
   const names = [wanted.source, to];
   const read = () => readQueueFacts(cluster, vhost, names, { withSizes: true });
-  let queues = await read();
+  let [queues, nodes] = await allInOrder([read(), visibleNodes(cluster)]);
   if (queues.size === 2 && mayLackMessages(queues.get(wanted.source), wanted)) {
     await systemClock.sleep(quorumCountLagMs);
     queues = await read();
@@ -99,9 +104,18 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
   const meanBytes = allBytes === undefined ? undefined : Math.ceil(allBytes / source.counts.messages) || 1;
   // The messages at the head may be the largest. That harms only a queue that drops.
   const bytes = target.refuses && meanBytes ? Math.min(allBytes ?? 0, meanBytes * messages) : allBytes;
-  const nodes = await visibleNodes(cluster);
   const { rabbitmq } = await cluster.version();
   const isExposed = messages > 0 && refusalsCost(source, target, rabbitmq);
+  const [withheld, deliveries, shovelNode, plugin, user, sizes, retries, protocols] = await allInOrder([
+    checkWithheld(cluster.api, vhost, source),
+    messages > 0 ? checkDeliveryLimit(cluster, options, source, messages) : [],
+    isExposed ? checkShovelNode(cluster, vhost, source, target) : [],
+    checkPlugin(cluster, nodes),
+    checkShovelUser(cluster, rabbitmq),
+    messages > 0 ? checkMessageSize(cluster, vhost, nodes, source) : [],
+    messages > 0 ? checkRetries(cluster.api, vhost, [to]) : [],
+    messages > 0 ? checkProtocols(cluster, options, vhost) : [],
+  ]);
   return {
     move: { messages, targets: [{ queue: to, messages }], ...(meanBytes !== undefined && { meanBytes }) },
     details: [
@@ -117,23 +131,17 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
         checkPair(source, target, nodes?.length !== 1 && hasFeature(rabbitmq, 'bindings_lost_with_node')),
         'both queues answer',
       ),
-      ...toVerdicts('left-behind', await checkWithheld(cluster.api, vhost, source), ''),
+      ...toVerdicts('left-behind', withheld, ''),
       ...toVerdicts('expiry', [...checkLifetime(target), ...checkCycle(options, target, rabbitmq)], ''),
       ...toVerdicts('mirrors', messages > 0 ? checkMirrors(options, source, target) : [], ''),
       ...toVerdicts('room', checkRoom(options, target, { messages, bytes }), `queue ${to} has room`),
-      ...toVerdicts(
-        'delivery-limit',
-        messages > 0 ? await checkDeliveryLimit(cluster, options, source, messages) : [],
-        '',
-      ),
-      ...toVerdicts('delivery-limit', isExposed ? await checkShovelNode(cluster, vhost, source, target) : [], ''),
-      ...toVerdicts('plugins', await checkPlugin(cluster, nodes), 'rabbitmq_shovel is enabled'),
-      ...toVerdicts('permissions', await checkShovelUser(cluster, rabbitmq), ''),
-      ...toVerdicts('message-size', messages > 0 ? await checkMessageSize(cluster, vhost, nodes, source) : [], '').map(
-        allowedBy(options.overrides),
-      ),
-      ...toVerdicts('retries', messages > 0 ? await checkRetries(cluster.api, vhost, [to]) : [], ''),
-      ...toVerdicts('protocols', messages > 0 ? await checkProtocols(cluster, options, vhost) : [], ''),
+      ...toVerdicts('delivery-limit', deliveries, ''),
+      ...toVerdicts('delivery-limit', shovelNode, ''),
+      ...toVerdicts('plugins', plugin, 'rabbitmq_shovel is enabled'),
+      ...toVerdicts('permissions', user, ''),
+      ...toVerdicts('message-size', sizes, '').map(allowedBy(options.overrides)),
+      ...toVerdicts('retries', retries, ''),
+      ...toVerdicts('protocols', protocols, ''),
     ],
   };
 }

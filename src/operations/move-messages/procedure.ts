@@ -2,6 +2,7 @@ import { keepingLeases } from '../../amqp/keep-leases.ts';
 import type { ManagementApi } from '../../api/management-api.ts';
 import { deleteParameter, listParameters } from '../../api/parameters.ts';
 import { isFound } from '../../api/refusals.ts';
+import { allInOrder } from '../../async/side-by-side.ts';
 import { asUnknown } from '../../errors.ts';
 import { counted } from '../../format/prose.ts';
 import { readQueueFacts } from '../../queues/rules/queue-facts.ts';
@@ -54,7 +55,7 @@ async function move(run: MoveRun): Promise<ClosingWords> {
     const { vhost, to } = run.options;
     const { cluster } = run.engine;
     // The batches wait for a target that does not answer, and the plan has warned of its lease.
-    const targets = await readQueueFacts(cluster, vhost, run.targets).catch(asUnknown);
+    const targets = run.surveyed?.slice(1) ?? (await readQueueFacts(cluster, vhost, run.targets).catch(asUnknown));
     const warn = (message: string) => run.engine.emit({ event: 'warning', message });
     await keepingLeases(cluster, [...(targets?.values() ?? [])], { vhost, url: cluster.amqpUrl, warn }, () =>
       to === undefined ? returnToOrigins(run) : moveWithShovels(run, to),
@@ -68,11 +69,10 @@ async function move(run: MoveRun): Promise<ClosingWords> {
 /** Also removes what an earlier move left, if its lock was deleted by hand. */
 async function cleanUp({ cluster: { api }, plan, lock }: Engine): Promise<void> {
   const { vhost } = moveOptionsOf(plan.options);
-  await lock.check();
-  const paused = (await readPausedMoves(api)).map((other) => `${movePrefix}${other.lock.run}`);
+  const [, moves, shovels] = await allInOrder([lock.check(), readPausedMoves(api), shovelsIn(api, vhost)]);
+  const paused = moves.map((other) => `${movePrefix}${other.lock.run}`);
   const isLeft = (name: string) => name.startsWith(movePrefix) && !paused.some((start) => name.startsWith(start));
-  for (const name of (await shovelsIn(api, vhost)).filter(isLeft))
-    await isFound(deleteParameter(api, { component: 'shovel', vhost, name }));
+  for (const name of shovels.filter(isLeft)) await isFound(deleteParameter(api, { component: 'shovel', vhost, name }));
 }
 
 const shovelsIn = async (api: ManagementApi, vhost: string): Promise<readonly string[]> =>

@@ -33,9 +33,11 @@ async function moveBatches(run: MoveRun, target: string): Promise<void> {
     const doubtful = pace.takeDoubtful(full);
     if (doubtful > 0) await run.recount(0, doubtful);
   };
-  const chooseApi = async () =>
-    (await findShovelApi(run.engine.cluster, vhost, ...(await run.queues(source, target)))) ?? run.api;
-  let shovelApi = await chooseApi();
+  const chooseApi = async ([from, to]: readonly CountedQueue[] = []) => {
+    const ends = from && to ? ([from, to] as const) : await run.queues(source, target);
+    return (await findShovelApi(run.engine.cluster, vhost, ...ends)) ?? run.api;
+  };
+  let shovelApi = await chooseApi(run.surveyed);
   // If rejected messages keep the source long, every recount finds that nothing has moved.
   let budget = 2 * run.left;
   while (run.left > 0) {

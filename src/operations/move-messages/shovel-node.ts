@@ -23,7 +23,8 @@ export async function findShovelApi(
   const rows = await listNodes(cluster.api, ['name', 'running', 'being_drained']).catch(asUnknown);
   if (rows === undefined) return undefined;
   if (rows.length === 1) return cluster.api;
-  const { node: home } = await getDefinition(cluster.api, vhost, (avoidsTarget ? target : source).name);
+  const queue = avoidsTarget ? target : source;
+  const home = queue.definition.node ?? (await getDefinition(cluster.api, vhost, queue.name)).node;
   const suits = ({ name }: { readonly name: string }) =>
     (avoidsTarget ? name !== home : name === home) &&
     rows.some((row) => row.name === name && row.running && !row.being_drained);
