@@ -26,8 +26,8 @@ interface Routing {
   readonly bindings: readonly Binding[];
 }
 
-/** Lists the exchanges and bindings of one virtual host, or of all. Throws API errors. */
-export async function listRouting(api: ManagementApi, vhost: string | undefined): Promise<Routing> {
+/** Throws API errors. */
+export async function listRouting(api: ManagementApi, vhost: string): Promise<Routing> {
   const [exchanges, bindings] = await Promise.all([
     collectItems(exchangeItems(api, vhost, ['name', 'type', 'arguments', 'policy'])),
     listBindings(api, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments']),
@@ -35,7 +35,6 @@ export async function listRouting(api: ManagementApi, vhost: string | undefined)
   return { exchanges, bindings };
 }
 
-/** The lists are those of one virtual host. */
 export function routesOf({ exchanges, bindings }: Routing, policies: readonly Policy[]): Routes {
   const routes = new Map<string, RoutingExchange & { bindings: Binding[] }>();
   for (const { name = '', type = '', arguments: args, policy } of exchanges) {

@@ -3,12 +3,14 @@
 import { consumerItems } from '../../../api/connections.ts';
 import { allGiven } from '../../../api/given.ts';
 import type { ManagementApi } from '../../../api/management-api.ts';
-import { listAllPermissions, listVhostPermissions } from '../../../api/permissions.ts';
+import { listVhostPermissions } from '../../../api/permissions.ts';
 import { listPolicies } from '../../../api/policies.ts';
 import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.ts';
 import { systemClock } from '../../../async/clock.ts';
 import { collectItems } from '../../../async/items.ts';
 import { mapSideBySide } from '../../../async/side-by-side.ts';
+import { withClusterWideLists } from '../../../cluster/cluster-wide-lists.ts';
+import { sharingReads } from '../../../cluster/vhosts.ts';
 import { listRouting, routesOf } from '../../../queues/rules/routes.ts';
 import { countColumns, findWithheld } from '../../../queues/withheld-messages.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
@@ -20,9 +22,9 @@ export async function readVhostObjects(
   names: readonly string[],
   { version, hasStatistics }: { readonly version: string; readonly hasStatistics: boolean },
 ) {
-  const listsOf = names.length > 1 ? byVhost(await readLists(api, undefined, hasStatistics)) : undefined;
+  const view = names.length > 1 ? sharingReads(withClusterWideLists(api)) : undefined;
   return mapSideBySide(names, async (name) => {
-    const shared = listsOf?.(name);
+    const shared = view && (await readLists(view, name, hasStatistics));
     // Every virtual host has exchanges. One that the lists omit is asked itself, so that it cannot pass for empty.
     const lists = shared?.exchanges.length ? shared : await readLists(api, name, hasStatistics);
     const { statistics, policies, operatorPolicies, permissions, consumers } = lists;
@@ -45,27 +47,17 @@ const slowColumns = [
   ...['slave_nodes', 'synchronised_slave_nodes'],
 ];
 
-async function readLists(api: ManagementApi, vhost: string | undefined, hasStatistics: boolean) {
+async function readLists(api: ManagementApi, vhost: string, hasStatistics: boolean) {
   const [queues, statistics, policies, operatorPolicies, permissions, consumers, routing] = await Promise.all([
     listEveryQueue(api, vhost, currentColumns),
     hasStatistics ? listQueues(api, vhost, slowColumns) : [],
     listPolicies(api, vhost),
     listPolicies(api, vhost, 'operator-policies'),
-    vhost === undefined ? listAllPermissions(api) : listVhostPermissions(api, vhost),
+    listVhostPermissions(api, vhost),
     hasStatistics ? collectItems(consumerItems(api, vhost)) : [],
     listRouting(api, vhost),
   ]);
   return { queues, statistics, policies, operatorPolicies, permissions, consumers, ...routing };
-}
-
-type Lists = Awaited<ReturnType<typeof readLists>>;
-
-function byVhost(lists: Lists): (vhost: string) => Lists {
-  type Row = { readonly vhost?: string; readonly queue?: { readonly vhost?: string } };
-  const groups = Object.entries<readonly Row[]>(lists).map(
-    ([kind, rows]) => [kind, Map.groupBy(rows, (row) => (row.queue ?? row).vhost)] as const,
-  );
-  return (vhost) => ({ ...lists, ...Object.fromEntries(groups.map(([kind, rows]) => [kind, rows.get(vhost) ?? []])) });
 }
 
 /** Definitions and counts are current. The statistics, which are seconds old, add sizes, mirrors and policy names. */
