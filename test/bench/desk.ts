@@ -68,7 +68,6 @@ export class Desk {
     const base = rabbitmqadmin?.replace('/usr/bin/rabbitmqadmin', '');
     const linker = [`${base}/lib64/ld-linux-x86-64.so.2`, '--library-path', `${base}/usr/lib/x86_64-linux-gnu`];
     if (rabbitmqadmin) write('bin/rabbitmqadmin', `#!/bin/sh\nexec ${quoteWords([...linker, rabbitmqadmin])} "$@"\n`);
-    const amqp = `amqp://${username}:${password}@${address}/shop`;
     const env = {
       HOME: home,
       PATH: `${home}/bin:${dirname(process.execPath)}:${process.env.PATH}`,
@@ -76,9 +75,7 @@ export class Desk {
       TERM: 'xterm',
       RABBITCTL_CONFIG: join(home, 'config.toml'),
       API: `http://${address}:15672/api`,
-      AMQP_URL: amqp,
-      FROM_URL: amqp,
-      TO_URL: amqp,
+      AMQP_URL: `amqp://${username}:${password}@${address}/shop`,
       BENCH: import.meta.dirname,
       P: prefix,
     };

@@ -87,7 +87,12 @@ export async function openClients(lab: Lab, { connections, vhosts }: Shape): Pro
   };
   const opened = await mapSideBySide(times(connections, Number), open, 30);
   const ask = asAdministrator(lab, hostAt(lab, 0));
-  const isListed = async () => ((await ask('GET', 'consumers?columns=active')) as unknown[]).length >= connections;
-  await until(`${connections} consumers in the statistics`, isListed, { every: 1000, seconds: 300 });
-  return { [Symbol.asyncDispose]: async () => void (await mapSideBySide(opened, (one) => one.close(), 30)) };
+  const awaitConsumers = async (count: number) => {
+    const queues = async () => (await ask('GET', 'queues?columns=consumers')) as { consumers?: number }[];
+    const isCounted = async () => (await queues()).reduce((sum, { consumers = 0 }) => sum + consumers, 0) === count;
+    await until(`${count} consumers in the statistics`, isCounted, { every: 2000, seconds: 300 });
+  };
+  await awaitConsumers(connections);
+  // A restart would wait for the consumers that the statistics still count.
+  return { [Symbol.asyncDispose]: () => mapSideBySide(opened, (one) => one.close(), 30).then(() => awaitConsumers(0)) };
 }

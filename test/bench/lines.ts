@@ -170,7 +170,7 @@ function messageLines(): Line[] {
   const client = (action: string, count: number) => `node "$BENCH/bare-client.mjs" ${action} ${count} 256 out`;
   const empty = `rm -rf out; ${send('DELETE', 'queues/shop/{q,moved}/contents')}`;
   const filled = (count: number) => `${empty}; ${client('publish', count)}`;
-  const relay = 'node "$BENCH/bare-relay.mjs" 201';
+  const relay = 'FROM_URL=$AMQP_URL TO_URL=$AMQP_URL node "$BENCH/bare-relay.mjs" 201';
   const file = `printf '{"version":1,"properties":{"delivery_mode":2},"payload":"%0256d"}\\n' {1..10000} > 10000.ndjson`;
   return [
     own('load-messages 10000.ndjson -p shop --to q', client('publish', 10_000), { before: `${empty}; ${file}` }),
