@@ -89,14 +89,13 @@ async function measureLines(cluster: string, lines: readonly Line[], shells: She
 
 function candidatesOf(line: Line, roundTrip: number, shells: Shells): Record<string, () => Promise<Cost>> {
   const candidate = (shell: Shell, text: string, findings?: number) => async () => {
-    if (line.before) succeeded([line.before], await shell(line.before, nearby));
+    const prepared = line.before ? await shell(line.before, nearby) : undefined;
+    if (prepared && prepared.code !== 0) return { ...prepared, stderr: `its preparation failed: ${prepared.stderr}` };
     const cost = await shell(text, { roundTrip, limit: line.isRun ? nearby.limit : limit });
     return cost.code === findings ? { ...cost, code: 0 } : cost;
   };
   const { ours, tool, bare, admin, isOnTerminal } = line;
-  const typed = isOnTerminal
-    ? quoteWords(['script', '-qec', `stty rows 40 cols 120; exec ${ours}`, '/dev/null'])
-    : ours;
+  const typed = isOnTerminal ? `script -qec ${quoteWords([`stty rows 40 cols 120; exec ${ours}`])} /dev/null` : ours;
   const peers = { tool, bare, admin: rabbitmqadmin && admin && `rabbitmqadmin ${admin}` };
   return Object.fromEntries([
     ...Object.entries(shells).map(([name, shell]) => [name, candidate(shell, typed, line.findings)]),
