@@ -98,3 +98,18 @@ it('delete_vhost --pattern with one match lists only its queues', async () => {
   const { requests } = await workOf('delete_vhost --pattern ^v0$ --dry-run', small);
   expect(requests.filter((one) => one.startsWith('GET queues?'))).toEqual([]);
 });
+
+it('a list of all virtual hosts does not keep a queue that was deleted between its requests', async () => {
+  const { queues = [], ...others } = objectsOf(small);
+  const isRecords = (request = '') => /^GET queues/.test(request) && !request.includes('enable_queue_totals=true');
+  const { url, work } = await sizedCluster({
+    ...others,
+    get queues() {
+      const isFirst = isRecords(work.requests.at(-1)) && work.requests.filter(isRecords).length === 1;
+      return isFirst ? [...queues, { ...queues[0], name: 'deleted' }] : queues;
+    },
+  });
+  const env = { RABBITCTL_URL: url, RABBITCTL_USERNAME: 'ops', RABBITCTL_PASSWORD: 'secret' };
+  const { stdout } = await run(['--api-only', 'list_queues', '--all-vhosts'], { env });
+  expect([stdout.includes('q0'), stdout.includes('deleted')]).toEqual([true, false]);
+});

@@ -60,7 +60,8 @@ async function overHttp({ context }: CommandInstance, invocation: Invocation): P
   };
   if (hasGlobal(invocation)) return joined([['', await list({ global: true }, api)]]);
   const [names, unlisted] = await Promise.all([visibleVhosts(api), unlistedVhostsGap(api)]);
-  const whole = withClusterWideLists(api, unlisted ? [] : await hiddenVhosts(api));
+  // In the other order, a list that is read again would get its first answer.
+  const whole = sharingReads(withClusterWideLists(context.cluster.api, unlisted ? [] : await hiddenVhosts(api)));
   const ask = (vhost: string) => list({ vhost }, whole);
   const { answers, closed, tagNeeded } = await askEachVhost(names, { parallel: 8, note }, ask);
   for (const line of notes) context.note(line);
