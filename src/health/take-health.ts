@@ -144,10 +144,10 @@ async function judgeNodes(
     onQueue: options.onQueue,
     queueList: wanted.some(([, check]) => check === checkQueues) ? Promise.withResolvers() : undefined,
     vhosts,
-    hiddenVhosts: (scope = { vhosts }) =>
-      (hidden ??= hiddenVhosts(first?.node.api ?? cluster.api).then((all) =>
-        all.filter((vhost) => inScope(scope)({ vhost })),
-      )),
+    hiddenVhosts: async (scope = { vhosts }) => {
+      hidden ??= hiddenVhosts(first?.node.api ?? cluster.api);
+      return (await hidden).filter((vhost) => inScope(scope)({ vhost }));
+    },
   };
   const stored = findRuns(nodes);
   const [runs, ...outcomes] = await Promise.all([

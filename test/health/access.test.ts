@@ -51,3 +51,8 @@ it('checks only the queues of --vhosts, and warns if one of them is hidden or mi
     { check: 'access', objects: [{ name: 'shpo' }] },
   ]);
 });
+
+it('does not pass a check of the whole cluster because --vhosts leaves out the hidden virtual host', async () => {
+  const { notChecked } = await reportOf(['/'], { vhosts: ['/'] });
+  expect(notChecked.filter(({ reason }) => reason.includes('shop'))).toMatchObject([{ check: 'deprecated-features' }]);
+});
