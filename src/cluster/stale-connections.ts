@@ -51,6 +51,12 @@ export class StaleConnections {
     return listed.filter((connection) => !entryOf(connection).isStale);
   }
 
+  /** Forgets all other connections, because a client can return from the same port, and so under the same name. */
+  keepOnly(listed: readonly ClientConnection[]): void {
+    const names = new Set(listed.map(({ name }) => name));
+    for (const name of this.#seen.keys()) if (!names.has(name)) this.#seen.delete(name);
+  }
+
   /** Undefined without SSH. Clients may be waiting, so a node that does not answer soon is not asked again. */
   async #askNode(name: string): Promise<ReadonlySet<string> | undefined> {
     if (this.#withoutTool.has(name)) return undefined;

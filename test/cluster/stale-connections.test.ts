@@ -37,3 +37,15 @@ it.each([5000, 60_000])('without SSH, waits for three renewals of statistics tha
 it('takes every connection for open without SSH and statistics', async () => {
   expect(await recognisedAfter(undefined)).toBeUndefined();
 });
+
+it('does not take a new connection for the ended one of its name', async () => {
+  let now = 0;
+  const named = async () => [{ tool: async () => ({ code: 0, stdout: 'stale a\n' }) } as unknown as Node];
+  const stale = new StaleConnections({ api: fakeApi({}), named }, { ...systemClock, now: () => now });
+  const listed = [{ name: 'a', node: 'mq1' }];
+  await stale.without(listed);
+  now = 1000;
+  expect(await stale.without(listed)).toEqual([]);
+  stale.keepOnly([]);
+  expect(await stale.without(listed)).toEqual(listed);
+});

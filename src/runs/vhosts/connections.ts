@@ -39,7 +39,9 @@ export async function disconnect(
   const [triedUsers, closing] = [new Set<string>(), new Set<string | undefined>()];
   let before = 0;
   const closeAll = async () => {
-    const open = await stale.without((await connectionsIn(run, vhost, permissions)).filter(selects));
+    const listed = await connectionsIn(run, vhost, permissions);
+    stale.keepOnly(listed);
+    const open = await stale.without(listed.filter(selects));
     // A closed connection is listed until its client has answered, so it is closed again only if none has gone.
     if (open.length >= before) closing.clear();
     before = open.length;
@@ -61,7 +63,7 @@ const unclosed = (connection: ClientConnection, ms: number, cause: TimedOut) =>
   new CheckFailed(
     `${connection.node} has not closed the connection of ${connectionText(connection)} within ${ms / 1000} s`,
     {
-      hint: 'Stop that client, and resume. If the broker is only slow, resume with --state-timeout lock-out=600.',
+      hint: 'Stop that client, and resume. If it has gone already, or collect_statistics_interval is long, resume with --state-timeout lock-out=1200.',
       cause,
     },
   );
