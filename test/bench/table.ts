@@ -78,16 +78,17 @@ export function rowOf(measured: Measured, all: readonly Measured[]): string {
   return `| ${[`\`${nameOf(line)}\``, cluster, `${roundTrip} ms`, ...cells, times.join(', '), ...ratios, misses.join('; ')].join(' | ')} |\n`;
 }
 
-/** The ratios are NaN if a program failed or the peer was stopped. */
+/** The ratios are NaN if a program failed or a stopped one leaves open whether the aim is met. */
 function judge({ line: { atMost }, startUp, runs: { ours, tool, bare } }: Measured) {
   const peer = tool ?? bare;
-  const theirs = peer?.code === 0 ? peer.wall : Number.NaN;
-  const wall = ours.code === 0 || ours.code === stopped ? ours.wall : Number.NaN;
+  const wallOf = (run?: Cost) => (run?.code === 0 || run?.code === stopped ? run.wall : Number.NaN);
+  const [wall, theirs] = [wallOf(ours), wallOf(peer)];
   const factor = atMost ?? (tool ? 0.5 : 2);
   const allowance = tool || atMost ? 0 : startUp;
   const toAim = wall / (allowance + factor * theirs);
   const aim = `${allowance > 0 ? 'start-up + ' : ''}${factor} × ${tool ? 'tool' : 'bare'}`;
-  return { toPeer: wall / theirs, toAim: ours.code === stopped && toAim <= 1 ? Number.NaN : toAim, aim };
+  const isOpen = (toAim <= 1 ? ours : peer)?.code === stopped;
+  return { toPeer: wall / theirs, toAim: isOpen ? Number.NaN : toAim, aim };
 }
 
 /** Work must grow with the job: `shop` is the same in every cluster, and one list can cover all virtual hosts. */
