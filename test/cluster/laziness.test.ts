@@ -16,6 +16,7 @@ it('cluster and config load neither the HTTP client nor SSH nor the TOML parser 
   const loading = files.filter((file) => [...closure([file], imports)].some((loaded) => heavy.test(loaded)));
   // The other files load these with import().
   expect(loading).toEqual([
+    'src/cluster/ask-node.ts',
     'src/cluster/console-log.ts',
     'src/cluster/tool-call.ts',
     'src/config/oauth-server.ts',
