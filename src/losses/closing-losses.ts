@@ -56,10 +56,23 @@ export async function closingLosses(
   }));
 }
 
+/** An administrator can close the connections of a virtual host whose own lists refuse it, so a refusal proves nothing. */
+async function overHttp(context: ClosingContext, only: string | undefined): Promise<readonly Consumed[]> {
+  try {
+    return await listConsumed(context, only);
+  } catch (error) {
+    if (only === undefined || !(error instanceof NotFound || error instanceof AccessRefused)) throw error;
+    return listConsumed(context, undefined);
+  }
+}
+
 /** Most clusters have no such queue, and need only the first list. */
-async function overHttp({ cluster: { api } }: ClosingContext, only: string | undefined): Promise<readonly Consumed[]> {
+async function listConsumed(
+  { cluster: { api } }: ClosingContext,
+  only: string | undefined,
+): Promise<readonly Consumed[]> {
   const list = async (...more: readonly string[]) =>
-    (await listQueues(api, only, ['auto_delete', 'exclusive', ...more]).catch(noneIfOutOfReach)).filter(
+    (await listQueues(api, only, ['auto_delete', 'exclusive', ...more])).filter(
       (queue) => queue.auto_delete && !queue.exclusive,
     );
   const withCounts = (await list()).length === 0 ? [] : await list('messages', 'messages_ready');
@@ -73,12 +86,6 @@ async function overHttp({ cluster: { api } }: ClosingContext, only: string | und
       ?.map(({ channel_details: { connection_name: name, user, node } = {} }) => ({ vhost, name, user, node }));
     return clients ? { vhost, name, ready, messages, clients } : [];
   });
-}
-
-/** The command itself reports a virtual host that is missing or closed to the login. */
-function noneIfOutOfReach(error: unknown): readonly never[] {
-  if (error instanceof NotFound || error instanceof AccessRefused) return [];
-  throw error;
 }
 
 /** A consumer of another protocol than AMQP 0-9-1 has no channel, and is known by its node alone. */
