@@ -82,7 +82,7 @@ export function parseLine(text: string): Message {
 }
 
 /** `JSON.parse` needs gigabytes for 50 MB of brackets. Throws DataError. */
-function checkStructure(text: string): void {
+export function checkStructure(text: string): void {
   if (text.length <= maxStructure && countOf('[', text) + countOf('{', text) <= maxDepth) return;
   let [depth, length] = [0, 0];
   for (let at = 0; at < text.length; at++) {

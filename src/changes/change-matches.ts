@@ -1,9 +1,9 @@
 import { stopwatch } from '../async/clock.ts';
 import { mapSideBySide } from '../async/side-by-side.ts';
-import { refuseMistakenWildcard } from '../cli/flags/name-pattern.ts';
 import { withPartialProgress } from '../cluster/explain-errors.ts';
 import { NotFound, UsageError } from '../errors.ts';
 import type { Term } from '../format/erlang/term.ts';
+import { refuseMistakenWildcard } from '../format/name-pattern.ts';
 import type { Result } from '../format/result.ts';
 import { visible } from '../format/visible.ts';
 import { andMore } from '../text/first-few.ts';

@@ -1,12 +1,11 @@
 import { collectItems } from '../../async/items.ts';
 import { UsageError } from '../../errors.ts';
+import { operandNumber, parseCondition } from '../../format/condition.ts';
 import { Float, type Term } from '../../format/erlang/term.ts';
 import { type Result, type Row, type Rows, unknownCell } from '../../format/result.ts';
 import { isNumber, tableCell } from '../../format/table-cell.ts';
 import { nearest } from '../../text/nearest.ts';
-import { parseSize } from '../../text/quantities.ts';
 import { type Flag, option, parsedOption, rabbitctlOnly, repeatedOption } from './input.ts';
-import { parseNamePattern } from './name-pattern.ts';
 
 export interface RowFilter {
   readonly column: string;
@@ -105,30 +104,11 @@ const order = (left: string, right: string): number => Number(left > right) - Nu
 
 const numberOf = (term: number | bigint | Float): number => Number(term instanceof Float ? term.value : term);
 
-const comparisons: Readonly<Record<string, (order: number) => boolean>> = {
-  '=': (difference) => difference === 0,
-  '==': (difference) => difference === 0,
-  '!=': (difference) => difference !== 0,
-  '>': (difference) => difference > 0,
-  '>=': (difference) => difference >= 0,
-  '<': (difference) => difference < 0,
-  '<=': (difference) => difference <= 0,
-};
-
 /** Parses `messages>1000` into a cell predicate. Throws UsageError. */
 export function parseFilter(text: string): RowFilter {
-  const [, column = '', operator = '', operand = ''] =
-    /^\s*([\w-]+)\s*(==?|!=|>=?|<=?|~)\s*(.*?)\s*$/s.exec(text) ?? [];
-  if (column === '')
-    throw new UsageError(`--filter takes a column, one of = != > >= < <= ~ and a value, not "${text}"`, {
-      hint: "Example: --filter 'messages>1000'. Use quotes, or the shell treats > as a redirection.",
-    });
-  if (operator === '~') {
-    const pattern = parseNamePattern(operand, `--filter: "${operand}" is not a valid regular expression`);
-    return { column, matches: (cell) => pattern.test(tableCell(cell)), wanted: pattern };
-  }
-  const comparison = comparisons[operator];
-  const matches = (cell: Term) => comparison?.(difference(cell, operand, column, operator)) === true;
+  const { field: column, operator, operand, pattern, holds } = parseCondition(text, 'column', 'messages>1000');
+  if (pattern !== undefined) return { column, matches: (cell) => pattern.test(tableCell(cell)), wanted: pattern };
+  const matches = (cell: Term) => holds(difference(cell, operand, column, operator));
   return { column, matches, ...(operator.startsWith('=') && { wanted: operand }) };
 }
 
@@ -139,9 +119,8 @@ export function parseFilter(text: string): RowFilter {
 function difference(cell: Term, operand: string, column: string, operator: string): number {
   if (Array.isArray(cell) && /^[!=]/.test(operator) && cell.some((item) => tableCell(item) === operand)) return 0;
   if (isNumber(cell)) {
-    // A size needs its B, because 5m could be minutes.
-    const wanted = (/b$/i.test(operand) ? parseSize(operand) : undefined) ?? Number(operand);
-    if (operand === '' || Number.isNaN(wanted))
+    const wanted = operandNumber(operand);
+    if (Number.isNaN(wanted))
       throw new UsageError(`--filter: ${column} is numeric, but "${operand}" is not a number`, {
         hint: 'Write a plain number, or a size such as 1MB or 2GiB.',
       });

@@ -1,5 +1,5 @@
 import { DataError, UsageError } from '../../errors.ts';
-import { option } from './input.ts';
+import { option, repeatedOption } from './input.ts';
 
 /** `promotable` becomes a voter once it has caught up; `non_voter` never does. */
 const memberships = ['promotable', 'voter', 'non_voter'];
@@ -21,6 +21,12 @@ export function checkMembership(word: string | undefined): void {
 /** For the commands that carry messages over AMQP. */
 export const amqpUrl = option(
   'amqp://HOST:PORT or amqps://HOST:PORT; by default, the listener of the node that answers HTTP',
+);
+
+/** The conditions stay text, which a run can store. `messageFilter` parses them, so call it in `validate`. */
+export const messageConditions = repeatedOption(
+  'only messages that meet a condition such as body.order.id=4711: = != > >= < <=, and ~ for a regular expression. The fields are routing_key, exchange, a property such as message_id, headers.NAME, the reason and queue of the last death, body as text, and body.PATH in JSON',
+  (text) => text,
 );
 
 /** A virtual host option shared by two commands. */

@@ -1,4 +1,5 @@
 import { DataError, UsageError } from '../../errors.ts';
+import { parseNamePattern } from '../../format/name-pattern.ts';
 import {
   flag,
   integer,
@@ -15,7 +16,6 @@ import {
   vhost,
   withDefault,
 } from './input.ts';
-import { parseNamePattern } from './name-pattern.ts';
 
 /** JSON given by an option, parsed when it is used. */
 export const jsonOption = (description: string): OptionFlag<JsonText | undefined> =>

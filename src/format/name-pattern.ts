@@ -1,9 +1,9 @@
 // Regular expressions that select objects by name, and the shell wildcards that people type instead.
 
-import { UsageError } from '../../errors.ts';
-import { visible } from '../../format/visible.ts';
-import { commandHere } from '../../text/advice.ts';
-import { joinFirst } from '../../text/first-few.ts';
+import { UsageError } from '../errors.ts';
+import { commandHere } from '../text/advice.ts';
+import { joinFirst } from '../text/first-few.ts';
+import { visible } from './visible.ts';
 
 /** Throws UsageError with the reason. `problem` is the message of that error. */
 export function parseNamePattern(text: string, problem: string): RegExp {
