@@ -58,7 +58,9 @@ export async function allConsumersOnNode(
   node: Node,
   requested: readonly string[],
 ): Promise<Result | undefined> {
-  const expression = `[[{vhost, Vhost} | Item] || Vhost <- rabbit_vhost:list_names(), Items <- ${consumersOfVhost('infinity')}, Item <- Items]`;
+  // Each question scans all queues. One with the wildcard '_' is enough, on a node that knows it.
+  const expression = `Vhosts = case catch rabbit_amqqueue:list('_') of [_ | _] -> ['_']; _ -> rabbit_vhost:list_names() end,
+    [[{vhost, element(2, proplists:get_value(queue_name, Item))} | Item] || Vhost <- Vhosts, Items <- ${consumersOfVhost('infinity')}, Item <- Items]`;
   const answer = await ask(context, node, 'list_consumers', expression, true);
   if (answer === undefined) return undefined;
   const columns = ['vhost', ...requested];

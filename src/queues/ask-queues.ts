@@ -5,6 +5,8 @@ import { objectKey } from '../text/object-key.ts';
 
 export type ToolNode = Pick<Node, 'name' | 'tool'>;
 
+export type Asked = readonly Queue[] | 'all';
+
 /** Returns the words of a queue's answer; undefined if it gave none. */
 export type QueueAnswers = (queue: Queue) => readonly string[] | undefined;
 
@@ -12,7 +14,7 @@ export type QueueAnswers = (queue: Queue) => readonly string[] | undefined;
  * Asks queues of any virtual hosts in one call of the node tool. `question` is an Erlang function from a queue's record
  * to a line of ASCII words. Throws CheckFailed and the errors of `Node.tool`.
  */
-export async function askQueues(node: ToolNode, queues: readonly Queue[], question: string): Promise<QueueAnswers> {
+export async function askQueues(node: ToolNode, queues: Asked, question: string): Promise<QueueAnswers> {
   const expression = `Ask = ${question}, ${selectionOf(queues)},
     io:put_chars([io_lib:format("queue ~s ~s~n", [Key, Answer]) ||
       Record <- rabbit_amqqueue:list(),
@@ -23,7 +25,7 @@ export async function askQueues(node: ToolNode, queues: readonly Queue[], questi
     queues_asked.`.replace(/\n\s*/g, ' ');
   const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], {
     quiet: true,
-    deadline: 120_000 + queues.length * msPerQueue,
+    deadline: 120_000 + (queues === 'all' ? 0 : queues.length * msPerQueue),
   });
   if (code !== 0 || !/^queues_asked$/m.test(stdout)) {
     throw new CheckFailed(`the node tool could not ask the queues on ${node.name} (code ${code})`, {
@@ -39,7 +41,8 @@ export async function askQueues(node: ToolNode, queues: readonly Queue[], questi
 const msPerQueue = 100;
 
 /** Binds IsWanted. The length of an argument is limited, so a long list gives way to all queues of the same kind. */
-function selectionOf(queues: readonly Queue[]): string {
+function selectionOf(queues: Asked): string {
+  if (queues === 'all') return 'IsWanted = fun(_, _) -> true end';
   const keys = queues.map((queue) => `<<"${keyOf(queue)}">>`).join(',');
   if (keys.length <= 20_000)
     return `Wanted = gb_sets:from_list([${keys}]), IsWanted = fun(K, _) -> gb_sets:is_member(K, Wanted) end`;

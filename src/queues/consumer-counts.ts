@@ -4,7 +4,7 @@ import type { Queue } from '../api/queues.ts';
 import { asRecord } from '../api/shapes.ts';
 import { mapSideBySide } from '../async/side-by-side.ts';
 import { asUnknown, CheckFailed, NotFound } from '../errors.ts';
-import { askQueues, type ToolNode } from './ask-queues.ts';
+import { type Asked, askQueues, type ToolNode } from './ask-queues.ts';
 
 type Named = { readonly vhost: string; readonly name: string };
 
@@ -21,15 +21,15 @@ export async function countQueueConsumers(
   queues: readonly Named[],
   node: ToolNode | undefined,
 ): Promise<ConsumerCounts> {
-  const counts = node && queues.length > 0 ? await askConsumerCounts(node, queues).catch(asUnknown) : undefined;
-  if (counts) return { counts, isLagging: false };
+  const countOf = node && queues.length > 0 ? await askConsumerCounts(node, queues).catch(asUnknown) : undefined;
+  if (countOf) return { counts: queues.map(countOf), isLagging: false };
   return { counts: await mapSideBySide(queues, (queue) => fromStatistics(api, queue)), isLagging: true };
 }
 
 /** Like `countQueueConsumers`, but only from the node. Throws the errors of `askQueues`. */
-export async function askConsumerCounts(node: ToolNode, queues: readonly Queue[]): Promise<ConsumerCounts['counts']> {
+export async function askConsumerCounts(node: ToolNode, queues: Asked): Promise<(queue: Queue) => number | undefined> {
   const answers = await askQueues(node, queues, question);
-  return queues.map((queue) => answers(queue)?.map(Number)[0]);
+  return (queue) => answers(queue)?.map(Number)[0];
 }
 
 /** Two intervals of the statistics. Assumes the default interval if the server does not show its own to this user. */

@@ -97,6 +97,16 @@ describe('a consumer that has just subscribed', () => {
     expect([stdout, calls.filter(({ tool }) => tool === 'rabbitmqctl').length]).toEqual(['idle\t0\n', 1]);
   });
 
+  it('is counted in one call for all virtual hosts', async () => {
+    const all = {
+      'GET vhosts': [{ name: '/' }, { name: 'other' }],
+      'GET queues': [queue('new', idle), queue('idle', { ...idle, vhost: 'other' })],
+    };
+    const line = 'list_queues -s --all-vhosts name consumers --filter consumers=0';
+    const { stdout, calls } = await ask(all, line, onNode.replace(btoa('/\0idle'), btoa('other\0idle')));
+    expect([stdout, calls.filter(({ tool }) => tool === 'rabbitmqctl').length]).toEqual(['other\tidle\t0\n', 1]);
+  });
+
   it('costs a plain list no call', async () => {
     expect((await ask(answers, 'list_queues name consumers', onNode)).calls).toEqual([]);
   });
