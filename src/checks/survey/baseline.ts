@@ -39,8 +39,11 @@ export async function takeBaseline(
   members: readonly Member[],
   surveyed?: readonly Queue[],
 ): Promise<Baseline> {
-  const baseline = await takeBaselineWithoutCount(cluster, members, surveyed);
-  const queues = await countQueuesOf(baseline, cluster, members).catch(asUnknown);
+  const listed = surveyed ?? (await listQueuesWithPolicies(cluster.api, columns));
+  const [baseline, queues] = await Promise.all([
+    takeBaselineWithoutCount(cluster, members, listed),
+    countQueuesOf(lastingQueues(listed), cluster, members).catch(asUnknown),
+  ]);
   const short = queues?.filter(({ messages = 0 }) => messages > 0 && messages <= mostInFlight) ?? [];
   const consumers = short.length === 0 ? {} : ((await countConsumers(cluster.api).catch(asUnknown)) ?? {});
   const inFlight = totalMessages(short.filter((queue) => objectKey(queue) in consumers));
@@ -66,17 +69,25 @@ export async function takeBaselineWithoutCount(
       }),
     ),
   ]);
+  return {
+    ...lastingQueues(queues),
+    messages: null,
+    leaders: countByNode(queues.filter(hasLeader)),
+    connections: overview.object_totals?.connections ?? null,
+    members: members.map(({ name }) => name).toSorted(),
+    versions: Object.fromEntries(versions),
+  };
+}
+
+type LastingQueues = Pick<Baseline, 'queues' | 'leaderless' | 'unsynchronised'>;
+
+function lastingQueues(queues: readonly Queue[]): LastingQueues {
   const durable = queues.filter((queue) => outlivesRestart(queue) && probeIdOf(queue.name) === undefined);
   const mirrored = durable.filter((queue) => hasStaleMirror(queue) && !syncsAutomatically(queue));
   return {
     queues: durable.map(objectKey).toSorted(),
     leaderless: durable.filter(isLeaderless).map(objectKey).toSorted(),
     ...(mirrored.length > 0 && { unsynchronised: mirrored.map(objectKey).toSorted() }),
-    messages: null,
-    leaders: countByNode(queues.filter(hasLeader)),
-    connections: overview.object_totals?.connections ?? null,
-    members: members.map(({ name }) => name).toSorted(),
-    versions: Object.fromEntries(versions),
   };
 }
 
@@ -89,7 +100,7 @@ export async function countMessagesOf(...args: Parameters<typeof countQueuesOf>)
   return (queues && totalMessages(queues)) ?? null;
 }
 
-async function countQueuesOf({ queues, leaderless }: Baseline, { api }: Cluster, [via]: readonly Member[]) {
+async function countQueuesOf({ queues, leaderless }: LastingQueues, { api }: Cluster, [via]: readonly Member[]) {
   if (leaderless.length > 0) return undefined;
   const wanted = new Set(queues);
   return countMessages(api, {

@@ -96,22 +96,22 @@ export interface VhostSurvey extends VhostObjects {
 export async function takeMigrationSurvey(cluster: Cluster, only: string | undefined): Promise<MigrationSurvey> {
   const { api } = cluster;
   if (only !== undefined) await checkVhost(api, only);
-  const hasStatistics = !(await hasStatisticsDisabled(api));
-  const [{ rabbitmq }, user, nodes, flags, all, limits, connections, channels, parameters, isReadOnly] =
-    await Promise.all([
-      cluster.version(),
-      whoAmI(api),
-      listNodes(api, hasStatistics ? nodeColumns : ['name', 'running']),
-      listFeatureFlags(api),
-      listVhosts(api),
-      listVhostLimits(api, only),
-      // The list of one virtual host comes from the statistics, which lack a new connection.
-      listClientConnections(api),
-      hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'], only)) : [],
-      // A link of another virtual host may enter this one.
-      listParameters(api),
-      hasReadOnlyOperatorPolicies(api),
-    ]);
+  const nodes = await listNodes(api, nodeColumns);
+  // The overview adds up the whole cluster, so it is read only in doubt.
+  const hasStatistics = nodes.some(({ mem_used }) => mem_used !== undefined) || !(await hasStatisticsDisabled(api));
+  const [{ rabbitmq }, user, flags, all, limits, connections, channels, parameters, isReadOnly] = await Promise.all([
+    cluster.version(),
+    whoAmI(api),
+    listFeatureFlags(api),
+    listVhosts(api),
+    listVhostLimits(api, only),
+    // The list of one virtual host comes from the statistics, which lack a new connection.
+    listClientConnections(api),
+    hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'], only)) : [],
+    // A link of another virtual host may enter this one.
+    listParameters(api),
+    hasReadOnlyOperatorPolicies(api),
+  ]);
   const selected = all.filter(({ name }) => only === undefined || name === only);
   if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) for (const vhost of selected) givenVhost(vhost);
   const names = selected.map(({ name = '' }) => name);
