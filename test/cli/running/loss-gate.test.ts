@@ -134,6 +134,15 @@ it.each([
   expect(ran).toMatchObject({ code, hasDeleted: code === 0 });
 });
 
+it('does not take a refused list of queues for no backlog', async () => {
+  const ran = await type('close_all_connections why', classic, {
+    'GET queues/%2F': 404,
+    'GET queues': [{ ...classic, auto_delete: true }],
+    'GET consumers': [{ queue: classic, channel_details: { user: 'ann' } }],
+  });
+  expect(ran).toMatchObject({ code: 69, stderr: expect.stringContaining('loses 7 messages'), hasDeleted: false });
+});
+
 it.each([
   ['4.4.2', '^new', 69],
   ['4.4.2', '^old', 0],
