@@ -91,6 +91,7 @@ function readLines(): Line[] {
     // Only the tool can answer, so rabbitctl cannot be faster.
     shared("-n rabbit@${P}1 eval 'node().'", { tool: ssh("rabbitmqctl eval 'node().'"), atMost: Infinity }),
     own('list_queues --all-vhosts', get(queuesOf(''))),
+    own('list_queues --all-vhosts name consumers --filter consumers=0', get('queues?columns=vhost,name,consumers')),
     ...everywhere.map((path) => own(`list_${path.split('?')[0]} --all-vhosts`, get(path))),
     own('list_queues -p v0 name messages --filter name=q0', get(`queues/v0/q0?${cheap}`)),
     own('list_nodes', get('nodes')),
@@ -135,6 +136,10 @@ function definitionLines(): Line[] {
     own('diff-definitions all.json lab', get('definitions'), { ...exported, findings: 1 }),
     own('diff-definitions all.json lab -p shop', get('definitions/shop'), { ...exported, findings: 1 }),
     own('backup out', withEachHost(get('definitions'), 'tar c /etc/rabbitmq'), { before: 'rm -rf out' }),
+    own('restore plan saved --definitions', get('definitions'), {
+      before: '[ -e saved ] || rabbitctl backup saved',
+      findings: 69,
+    }),
   ];
 }
 
@@ -157,6 +162,12 @@ function planLines(): Line[] {
   const onHosts = withEachHost(get(...survey, clients));
   return [
     plan('rolling-restart plan', onHosts),
+    ...['restart-node', 'drain-node', 'repair-node'].map((name) => plan(`${name} plan rabbit@\${P}2`, onHosts, true)),
+    {
+      ...plan('rolling-upgrade plan --to $(<version)', onHosts, true),
+      before: `${ssh('rabbitmqctl version')} > version`,
+    },
+    plan('start-cluster plan', onHosts, true),
     plan('remove-node plan rabbit@${P}3', onHosts, true),
     plan('stop-cluster plan', onHosts, true),
     plan('rebalance-leaders plan', get(members, queuesOf(''))),
