@@ -14,7 +14,7 @@ import { entranceOf, openEntrance, refusedRetries, visiblePermissions } from '..
 import { findDroppingQueues, limitText, overflowLoss } from '../queues/rules/overflow.ts';
 import { limitOf, policyDefinitionOf, readVhostPolicies } from '../queues/rules/policy.ts';
 import { type QueueFacts, readReadySample } from '../queues/rules/queue-facts.ts';
-import { queuesReachedBy, type Routes, reachedQueues, readRoutes } from '../queues/rules/routes.ts';
+import { isPredictable, queuesReachedBy, type Routes, reachedQueues, readRoutes } from '../queues/rules/routes.ts';
 import { fileError } from '../system/file-error.ts';
 import { decodeChunks, EncodingError } from '../text/text-input.ts';
 import { Confirms } from './confirms.ts';
@@ -159,7 +159,7 @@ async function findReach({ vhost, target, allowsOverflow, preview }: LoadRequest
     dropping: await find(exchange === '' ? undefined : reachedQueues(routes, { exchange })),
     reach: along(routes),
     // An exchange of another type, such as a hash exchange, may choose any one of its queues.
-    surelyReach: along(new Map([...routes].filter(([, { type }]) => /^(direct|fanout|topic|headers)$/.test(type)))),
+    surelyReach: along(new Map([...routes].filter(([, { type }]) => isPredictable(type)))),
   };
 }
 

@@ -4,7 +4,7 @@ import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { text, vhost } from '../cli/flags/input.ts';
 import { visibleVhosts } from '../cluster/visibility.ts';
 import { DataError } from '../errors.ts';
-import type { Result, Sink } from '../format/result.ts';
+import type { Result } from '../format/result.ts';
 import { currentConsumers } from '../lists/unseen-consumers.ts';
 import type { description } from '../output/answers/queues.ts';
 import { asReport, reportResult } from '../output/report.ts';
@@ -40,10 +40,6 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
     }
     if (outputFormat !== 'text') return reportResult<typeof description>(asReport(queue));
     const screen = (await import('../describe/queue-text.ts')).queueText(queue, colour.stdout);
-    const start = async (sink: Sink) => {
-      await sink('stdout', Buffer.from(screen));
-      return 0;
-    };
-    return { kind: 'passed', verbatim: true, start };
+    return (await import('../describe/screen.ts')).screenResult(screen);
   }
 }

@@ -13,8 +13,13 @@ import { jsonOption } from '../cli/flags/topology.ts';
 import { isServerError } from '../cluster/fallback.ts';
 import { CheckFailed, DataError, NotPermitted, UsageError } from '../errors.ts';
 import { nothing, type Result } from '../format/result.ts';
+import { mayReachNode } from '../lists/unseen-consumers.ts';
+import type { previewedMessage } from '../output/answers/queues.ts';
+import { asReport, reportResult } from '../output/report.ts';
 import type { Loss } from '../queues/loss.ts';
 import { publishLosses } from '../queues/rules/overflow.ts';
+import { RouteReader } from '../queues/rules/route-reader.ts';
+import { checkEnvelope, type Envelope } from '../queues/rules/routes.ts';
 
 /** Reads the payload from the command line, a file or stdin. Throws DataError as soon as it is too large. */
 async function readPayload(
@@ -98,9 +103,10 @@ const stringProperties: ReadonlySet<string> = new Set([
 export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Publishes a message; fails if it is not routed to any queue';
-  static override description = 'The command refuses a message that would make a full queue drop its oldest one.';
+  static override description =
+    'The command refuses a message that would make a full queue drop its oldest one. --dry-run publishes nothing, and shows the route of the message as `describe-exchange` does.';
   static override needs: Needs = { via: 'http', tag: 'management' };
-  static override hasData = false;
+  static override showsDryRun = true;
   static override flags = {
     vhost,
     exchange: rabbitctlOnly(option('exchange to publish to; if omitted, the default exchange (routes by queue name)')),
@@ -123,15 +129,45 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
   }
 
   override banner(): Banner {
+    if (this.flags['dry-run']) return undefined;
     return `Publishing to exchange "${this.flags.exchange ?? ''}" in vhost "${this.flags.vhost}" ...`;
   }
 
   override sideEffects(): Promise<readonly Loss[]> {
-    const { cluster, flags } = this;
-    const { exchange, routing_key: routingKey, properties } = this.#envelope();
-    const message = { exchange, routingKey, headers: asRecord(properties.headers) };
+    const { cluster } = this;
     const size = async () => (await this.#readPayload()).length;
-    return emptyIfNotFound(cluster.api, publishLosses(cluster, flags.vhost, message, size));
+    return emptyIfNotFound(cluster.api, publishLosses(cluster, this.#routes(), this.#message(), size));
+  }
+
+  #reader: RouteReader | undefined;
+
+  #routes(): RouteReader {
+    this.#reader ??= new RouteReader(this.cluster.api, this.flags.vhost);
+    return this.#reader;
+  }
+
+  #message(): Envelope {
+    const { exchange, routing_key: routingKey, properties } = this.#envelope();
+    return { exchange, routingKey, headers: asRecord(properties.headers) };
+  }
+
+  async #showRoute(): Promise<Result> {
+    const { cluster, settings, flags, outputFormat, colour, signal, reportGap } = this.context;
+    const message = this.#message();
+    const [{ vhost }, { exchange }] = [flags, message];
+    checkEnvelope(message);
+    await this.#routes().existing(exchange);
+    const context = {
+      cluster,
+      signal,
+      reportGap,
+      mayReachNode: mayReachNode(settings),
+      timeout: settings.timeout.value,
+    };
+    const route = await (await import('../describe/route.ts')).describeRoute(context, this.#routes(), message);
+    if (outputFormat !== 'text') return reportResult<typeof previewedMessage>(asReport({ vhost, exchange, route }));
+    const { routeText } = await import('../describe/route-text.ts');
+    return (await import('../describe/screen.ts')).screenResult(routeText(route, exchange, vhost, colour.stdout));
   }
 
   #payload: Promise<Uint8Array> | undefined;
@@ -158,6 +194,7 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
 
   async run(): Promise<Result> {
     const { cluster, flags } = this;
+    if (flags['dry-run']) return this.#showRoute();
     const { vhost } = flags;
     const envelope = this.#envelope();
     const { exchange, routing_key } = envelope;
@@ -172,7 +209,7 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
       throw new CheckFailed(
         `no queue received the message: nothing is bound to exchange "${exchange}" with routing key "${routing_key}"`,
         {
-          hint: 'The server has dropped it.',
+          hint: 'The server has dropped it. To see its route and the nearest bindings, repeat the command with --dry-run.',
         },
       );
     }

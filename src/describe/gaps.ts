@@ -23,6 +23,12 @@ export class Gaps {
     this.unreported.push({ subject, reason });
   }
 
+  /** For a part that was asked for and that rabbitctl cannot tell. It fails the command. */
+  fail(subject: string, reason: string): void {
+    this.all.push({ subject, reason });
+    this.report(new Unavailable(`cannot show ${subject}: ${reason}`));
+  }
+
   /** Resolves to undefined if the request fails. Throws only Interrupted. */
   read<T>(subject: string, request: () => Promise<T>): Promise<T | undefined> {
     return request().catch((error: CliError) => {

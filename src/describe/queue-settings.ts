@@ -1,6 +1,6 @@
 import type { Policy } from '../api/policies.ts';
 import type { Queue } from '../api/queues.ts';
-import { keysFor, patternMatches, whyNotApplied } from '../queues/policies.ts';
+import { keysFor, type PolicyTarget, patternMatches, whyNotApplied } from '../queues/policies.ts';
 import { currentPolicy, withDefaults } from '../queues/quorum/policies.ts';
 import { mergeDefinitions } from '../queues/quorum/settings.ts';
 import { deliveryLimitOf } from '../queues/rules/delivery-limit.ts';
@@ -32,15 +32,7 @@ export function explainSettings(queue: Queue, all: VhostPolicies, version: strin
     const { policy: winner, certain } = currentPolicy(full, { name, type, reported: queue[kind] }, version);
     if (!certain)
       gaps.add(`which ${kind.replace('_', ' ')} applies`, `only the broker knows; "${winner?.name}" is assumed`);
-    const rows = full
-      .filter((one) => one === winner || (one['apply-to'] !== 'exchanges' && patternMatches(one.pattern, name)))
-      .toSorted((one, other) => other.priority - one.priority)
-      .map((one) => {
-        const why = whyNotApplied(one, target, winner ? [winner] : [], version);
-        const isTie = why?.rival?.priority === one.priority;
-        const reason = isTie ? `"${winner?.name}" has the same priority, and RabbitMQ chose it` : why?.text;
-        return { name: one.name, kind, priority: one.priority, applies: one === winner, reason: reason ?? null };
-      });
+    const rows = policyRows(kind, candidates, winner?.name, target, version);
     const source = (key: string): Source | undefined =>
       winner && key in winner.definition
         ? { value: winner.definition[key], origin: kind, policy: winner.name }
@@ -101,4 +93,27 @@ export function explainSettings(queue: Queue, all: VhostPolicies, version: strin
     settings: [...effective, ...implied].toSorted((one, other) => (one.key < other.key ? -1 : 1)),
     policies: [...user.rows, ...operator.rows],
   };
+}
+
+/** Lists the policies whose patterns match a queue or an exchange, and says why all but the `applied` one lose. */
+export function policyRows(
+  kind: 'policy' | 'operator_policy',
+  candidates: readonly Policy[],
+  applied: string | undefined,
+  target: PolicyTarget,
+  version: string,
+) {
+  const full = candidates.map(withDefaults);
+  const winner = full.find(({ name }) => name === applied);
+  const isOfKind = (applyTo: string) =>
+    applyTo === 'all' || (applyTo === 'exchanges') === (target.queueType === undefined);
+  return full
+    .filter((one) => one === winner || (isOfKind(one['apply-to']) && patternMatches(one.pattern, target.name)))
+    .toSorted((one, other) => other.priority - one.priority)
+    .map((one) => {
+      const why = whyNotApplied(one, target, winner ? [winner] : [], version);
+      const isTie = why?.rival?.priority === one.priority;
+      const reason = isTie ? `"${winner?.name}" has the same priority, and RabbitMQ chose it` : why?.text;
+      return { name: one.name, kind, priority: one.priority, applies: one === winner, reason: reason ?? null };
+    });
 }

@@ -1,6 +1,6 @@
 import { formatNumber, queueName } from '../checks/finding.ts';
 import { type Paint, painter } from '../format/colours.ts';
-import { counted, displayWidth, folded, textWidth } from '../format/prose.ts';
+import { counted, displayWidth, textWidth } from '../format/prose.ts';
 import { drawTable } from '../format/terminal-table.ts';
 import { shownName, visible } from '../format/visible.ts';
 import { intendedArgument } from '../queues/rules/arguments.ts';
@@ -12,8 +12,9 @@ import { gapLines } from './gaps.ts';
 import { valueText } from './message-text.ts';
 import type { QueueDescription } from './queue.ts';
 import type { Setting, Source } from './queue-settings.ts';
+import { firstOf, margin, orNone, type Section, screenText } from './screen.ts';
 
-/** Formats the screen of `describe-queue`: a label on the left, and its lines beside it. */
+/** Formats the screen of `describe-queue`. */
 export function queueText(queue: QueueDescription, colour: boolean): string {
   const paint = painter(colour);
   const { leader, replicas, settings, policies, bindings, dead_letters: deadLetters, consumers, health } = queue;
@@ -22,8 +23,7 @@ export function queueText(queue: QueueDescription, colour: boolean): string {
   const replicaText = ({ node, state }: { node: string; state: string | null }) =>
     /^(online|synchronised)$/.test(state ?? '') ? node : paint(`${node} (${state ?? 'state unknown'})`, 'bad');
   const onlyCounted = queue.consumer_count === null ? null : [`${amount(queue.consumer_count)}, without details`];
-  const losers = policies?.filter(({ applies }) => !applies) ?? [];
-  const sections: readonly (readonly [label: string, lines: readonly string[] | null | undefined])[] = [
+  const sections: readonly Section[] = [
     [
       'Type',
       [[queue.type, ...features, paint(state, /^(running|idle|live)$/.test(state) ? 'good' : 'bad')].join(', ')],
@@ -33,39 +33,21 @@ export function queueText(queue: QueueDescription, colour: boolean): string {
     ['Messages', queue.messages === null ? null : [countsText(queue)]],
     ['Per second', ratesText(queue)],
     ['Settings', settings && orNone(settingLines(settings, paint))],
-    [
-      'Not applied',
-      losers.map((one) => visible(`${sourceName({ origin: one.kind, policy: one.name })}: ${one.reason}`)),
-    ],
+    ['Not applied', loserLines(policies)],
     ['Bindings', bindings && (bindings.length === 0 ? ['only the default exchange'] : firstOf(bindings, bindingLines))],
     ['Dead letters', queue.type === 'stream' ? [] : deadLetters && [deadLetterText(deadLetters, paint)]],
     ['Consumers', consumers ? orNone(firstOf(consumers, (some) => consumerLines(some, paint))) : onlyCounted],
     ['Health', health && healthLines(health, queue, paint)],
     ['Unknown', gapLines(queue.unknown).map(visible)],
   ];
-  const lines = sections.flatMap(([label, content]) =>
-    (content ?? [paint('unknown', 'warn')]).map((line, at) => {
-      const text = folded(`${' '.repeat(margin)}${line}`);
-      return at === 0 ? `${paint(label, 'label')}${text.slice(label.length)}\n` : `${text}\n`;
-    }),
-  );
   const title = `Queue ${paint(shownName(queue.name), 'title')} in virtual host ${shownName(queue.vhost)}`;
-  return `${folded(title)}\n${lines.join('')}`;
+  return screenText(title, sections, paint);
 }
 
 type Part<Key extends keyof QueueDescription> = Readonly<NonNullable<QueueDescription[Key]>>;
 
-const margin = 14;
-const mostRows = 8;
-
 const joined = (parts: readonly string[]) => (parts.length === 0 ? [] : [parts.join(', ')]);
-const orNone = (lines: readonly string[]) => (lines.length === 0 ? ['none'] : lines);
 const amount = (value: number | null) => (value === null ? 'unknown' : formatNumber(value));
-
-const firstOf = <T>(all: readonly T[], lines: (some: readonly T[]) => readonly string[]): readonly string[] => [
-  ...lines(all.slice(0, mostRows)),
-  ...(all.length > mostRows ? [`and ${formatNumber(all.length - mostRows)} more, which -o json shows`] : []),
-];
 
 function countsText(queue: QueueDescription): string {
   const size = queue.message_bytes === null ? '' : ` (${formatBytes(queue.message_bytes)})`;
@@ -93,12 +75,17 @@ function ratesText(queue: QueueDescription): readonly string[] | undefined {
 const sourceName = ({ origin, policy }: Omit<Source, 'value'>): string =>
   `${origin.replace('_', ' ')}${policy === null ? '' : ` ${shownName(policy)}`}`;
 
-function settingLines(settings: readonly Setting[], paint: Paint): readonly string[] {
+export const loserLines = (policies: QueueDescription['policies']): readonly string[] =>
+  (policies ?? [])
+    .filter(({ applies }) => !applies)
+    .map((one) => visible(`${sourceName({ origin: one.kind, policy: one.name })}: ${one.reason}`));
+
+export function settingLines(settings: readonly Setting[], paint: Paint, isOfQueue = true): readonly string[] {
   const pairs = settings.map(({ key, value }) => `${shownName(key)} = ${value === null ? 'none' : valueText(value)}`);
   const width = Math.max(...pairs.map(displayWidth).filter((one) => one <= 38), 0);
   return settings.flatMap((setting, at) => {
     const pair = pairs[at] ?? '';
-    const meant = setting.key.startsWith('x-') ? intendedArgument(setting.key) : undefined;
+    const meant = isOfQueue && setting.key.startsWith('x-') ? intendedArgument(setting.key) : undefined;
     return [
       `${pair}${' '.repeat(Math.max(0, width - displayWidth(pair)))}  ${sourceName(setting)}`,
       ...setting.overrides.map((one, index) => {

@@ -115,12 +115,17 @@ interface Statistics {
   readonly sampled?: Queue | undefined;
 }
 
-/** Only the full overview says whether the statistics are off. It adds up the whole cluster, so it is read only in doubt. */
-async function readStatistics(api: ManagementApi, place: Path, gaps: Gaps): Promise<Statistics> {
+/** Only the full overview says whether the statistics are off. It adds up the whole cluster, so it is read only if the object lacks `marker`. */
+export async function readStatistics(
+  api: ManagementApi,
+  place: Path,
+  gaps: Gaps,
+  marker = 'consumer_details',
+): Promise<Statistics> {
   const brief = await gaps.read('statistics', () => getOverview(api));
   if (brief === undefined) return {};
   const sampled = await gaps.read('statistics', async () => expectObject<Queue>(api, await api.request('GET', place)));
-  if (sampled?.consumer_details !== undefined) return { overview: { ...brief, disable_stats: false }, sampled };
+  if (sampled?.[marker] !== undefined) return { overview: { ...brief, disable_stats: false }, sampled };
   const overview = await gaps.read('statistics', () => getFullOverview(api));
   return overview === undefined || overview.disable_stats ? { overview } : { overview, sampled };
 }

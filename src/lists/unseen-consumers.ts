@@ -53,7 +53,7 @@ export async function* confirmingZeros(context: AskingContext, listed: Items<Que
 }
 
 /** A URL alone may be a load balancer's, where an attempt to log in only costs time. */
-function mayReachNode(settings: Settings): boolean {
+export function mayReachNode(settings: Settings): boolean {
   if (settings.apiOnly.value) return false;
   const [{ api, ssh }] = settings.nodes;
   const isBareUrl = hasOnlyOneUrl(settings) && api.url.origin !== 'built in' && ssh.host.origin.startsWith('host of ');

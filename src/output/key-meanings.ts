@@ -279,6 +279,20 @@ export const keyMeanings: Readonly<Record<string, Readonly<Record<string, string
     'consumers.shares_channel': 'If it is true, `unacknowledged` is that of the whole channel, and so an upper limit.',
     unknown: 'It lists what could not be read, with the reason.',
   },
+  '`describe-exchange`': {
+    publish_in_rate: 'It counts only what clients of AMQP 0-9-1 and STOMP publish directly to this exchange.',
+    alternate_exchange: 'It is null if the exchange has none.',
+    route: 'It is null without `--routing-key` and `--headers`.',
+    'route.outcome': 'It is `routed`, `unroutable`, or `unknown` if a part of the route cannot be predicted.',
+    'route.queues': 'It lists the queues that the message certainly reaches.',
+    'route.hops.via':
+      'It is `binding`, `alternate`, `queue-name` for the default exchange, or `unlisted-binding` if only the router knows the hop.',
+    'route.hops.state':
+      'It is `routes`, `possible`, or `broken` for a matching binding that the router does not follow.',
+    'route.router.node':
+      'It names the node whose router was asked. If it is null, the route follows from the listed bindings.',
+    unknown: 'It lists what could not be read, with the reason.',
+  },
   '`dump-messages`': {
     removed: 'It counts the messages that were taken out of the queue.',
     inexact: 'It counts the messages that cannot be published again unchanged.',

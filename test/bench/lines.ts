@@ -35,6 +35,7 @@ const ssh = (command: string, host = '1') => `ssh -F ssh_config \${P}${host} ${q
 const hosts = ['1', '2', '3'];
 const withEachHost = (requests: string, command = 'true') =>
   `${hosts.map((host) => `${ssh(command, host)} & all+=($!); `).join('')}${requests}; for one in \${all[@]}; do wait $one; done`;
+const withFirstHost = (requests: string) => `${ssh('true')} & ${requests}; wait $!`;
 
 /** A command that rabbitmqctl or a sister tool has too. */
 const shared = (words: string, more?: More, tool = 'rabbitmqctl'): Line => ({
@@ -57,6 +58,10 @@ const queuesOf = (vhost: string) => `queues${vhost}?${cheap}&columns=vhost,name,
 const members = 'nodes?columns=name,running';
 const survey = ['overview', 'nodes', 'feature-flags', 'policies', queuesOf('')];
 const clients = 'connections?columns=name,user,vhost,node,state';
+const exchangeIn = (vhost: string) => [
+  `exchanges/${vhost}/amq.direct{,/bindings/source,/bindings/destination}`,
+  `policies/${vhost}`,
+];
 const inShop = [members, queuesOf('/shop'), '{bindings,policies,operator-policies,consumers}/shop'];
 
 /** The start-up of the aims: a command with one request that costs the broker nothing. */
@@ -96,6 +101,8 @@ function readLines(): Line[] {
     own('list_queues -p v0 name messages --filter name=q0', get(`queues/v0/q0?${cheap}`)),
     own('list_nodes', get('nodes')),
     own('describe-queue -p shop q0', get('queues/shop/q0', 'queues/shop/q0/bindings', 'policies/shop')),
+    own('describe-exchange -p v0 amq.direct', get(...exchangeIn('v0'))),
+    own('describe-exchange -p v0 amq.direct --routing-key key.0', withFirstHost(get(...exchangeIn('v0')))),
     own('await-queue -p shop q0 --empty', get(`queues/shop/q0?${cheap}`)),
   ];
 }
@@ -120,6 +127,10 @@ function writeLines({ vhosts }: Shape): Line[] {
     own('delete_vhost --pattern ^shop --dry-run', get('vhosts?columns=name', queuesOf('/shop'))),
     shared('purge_queue -p shop moved'),
     own('publish_message -p shop --routing-key moved --payload x', send('POST', 'exchanges/shop//publish', message)),
+    own(
+      "publish_message -p shop --exchange amq.direct --routing-key 'to q' --dry-run",
+      withFirstHost(get(...exchangeIn('shop'))),
+    ),
     shared('close_all_connections -p shop bench'),
   ];
 }

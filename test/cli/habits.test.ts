@@ -30,7 +30,7 @@ const guesses: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'describe orders': "'describe-queue'",
     'describe queue/orders': "'describe-queue'",
     'describe node rabbit@mq1': "'status'",
-    'describe exchange events': "'list_exchanges'",
+    'describe exchange events': "'describe-exchange'",
     'logs rabbit@mq1': "'log_tail'",
     'logs -f': "'log_tail_stream'",
     'log_tail -f': 'rabbitctl log_tail_stream',

@@ -128,6 +128,18 @@ it('a missing virtual host is an empty list through a link', async () => {
   expect(await ask({}, 'list_queues -s -p shpo')).toMatchObject({ code: 0, stdout: '', stderr: '' });
 });
 
+it('describe-exchange fails after its answer if the route cannot be predicted, but a dry run does not', async () => {
+  const answers = {
+    'GET exchanges/%2F/x': { name: 'x', type: 'x-random', incoming: [] },
+    'GET exchanges/%2F/x/bindings/source': [],
+    'GET exchanges/%2F/x/bindings/destination': [],
+    'GET policies/%2F': [],
+  };
+  const stdout = expect.stringContaining('cannot predict');
+  expect(await ask(answers, 'describe-exchange x --routing-key a')).toMatchObject({ code: 69, stdout });
+  expect(await ask(answers, 'publish_message --exchange x --dry-run')).toMatchObject({ code: 0, stdout });
+});
+
 it('describe-queue and list_nodes fail after their answer if a part is hidden', async () => {
   const answers = {
     'GET whoami': { name: 'watcher', tags: ['monitoring'] },

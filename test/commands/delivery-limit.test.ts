@@ -99,8 +99,10 @@ it.each<[object, boolean]>([
   const counts = { state: 'running', messages: 3, messages_ready: 3 };
   const answers = {
     'GET queues/%2F/q': { name: 'q', type: 'classic', arguments: { 'x-max-length': 3 }, ...counts },
-    'GET exchanges/%2F': [{ name: 'x', type: 'headers' }],
-    'GET bindings/%2F': [{ source: 'x', destination: 'q', destination_type: 'queue', arguments: { kind: 'a' } }],
+    'GET exchanges/%2F/x': { name: 'x', type: 'headers' },
+    'GET exchanges/%2F/x/bindings/source': [
+      { source: 'x', destination: 'q', destination_type: 'queue', arguments: { kind: 'a' } },
+    ],
   };
   const { effects } = await look(publishMessage, { answers, flags: { ...flags } });
   expect(effects).toMatch(loses ? /oldest messages at its max-length of 3/ : /^$/);

@@ -63,7 +63,8 @@ export const outputLines: readonly OutputLine[] = [
     'own',
     `health; doctor; watch --for 1s; settings; list_clusters; version --client; autocomplete list_q; hash_password secret
     encode "a" phrase; encrypt_conf_value a phrase; generate haproxy; completion bash; get_messages quorum
-    list_nodes *; describe-queue quorum
+    list_nodes *; describe-queue quorum; describe-exchange amq.direct --routing-key a
+    publish_message --routing-key quorum --dry-run
     generate client-uris; generate kubernetes; health --every 1s --for 1s
     delete_exchange --pattern ring --dry-run; delete_binding --source ring --pattern . --dry-run
     delete_queue --pattern . --dry-run; purge_queue --pattern ^quorum --dry-run; delete_vhost --pattern . --dry-run

@@ -69,7 +69,7 @@ export const reads: Lines = {
     check_if_any_deprecated_features_are_used; check_if_metadata_store_is_initialized;
     check_if_metadata_store_is_initialized_with_data; erlang_version;
     export_definitions -; federation_status; get_messages tagged; has_reached_target_cluster_size;
-    describe-queue tagged; list_nodes;
+    describe-queue tagged; describe-exchange amq.direct --routing-key a; list_nodes;
     list_bindings;
     list_deprecated_features; list_exchanges; list_node_auth_attempt_stats;
     list_operator_policies; list_parameters; list_permissions; list_policies; list_policies_that_match tagged;

@@ -111,7 +111,7 @@ const overview = {
 };
 
 /** Undefined is 404. */
-function read(objects: Objects, [kind = '', first, second, third]: readonly string[]): Item | Item[] | undefined {
+function read(objects: Objects, [kind = '', first, second, third, end]: readonly string[]): Item | Item[] | undefined {
   const all = (list: string) => objects[list] ?? [];
   const named = (items: readonly Item[], name?: string) => items.find((item) => item.name === name);
   const inVhost = (list: string, vhost = first) =>
@@ -136,8 +136,7 @@ function read(objects: Objects, [kind = '', first, second, third]: readonly stri
   if (kind === 'parameters')
     return third === undefined ? all(kind).filter(({ component }) => component === first) : undefined;
   if (kind === 'permissions') return inVhost(kind)?.find(({ user }) => user === second);
-  if (third === 'bindings')
-    return inVhost(third)?.filter((binding) => binding[kind === 'queues' ? 'destination' : 'source'] === second);
+  if (third === 'bindings') return inVhost(third)?.filter((binding) => binding[end ?? 'destination'] === second);
   if (objects[kind] === undefined || third !== undefined) return undefined;
   if (second === undefined) return inVhost(kind);
   const found = named(inVhost(kind) ?? [], second);

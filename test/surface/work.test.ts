@@ -94,6 +94,11 @@ it.each(['list_nodes', 'describe-queue -p v0 q0'])(
   },
 );
 
+it.each([
+  'describe-exchange -p v0 ex --routing-key q0',
+  'publish_message -p v0 --exchange ex --routing-key q0 --dry-run',
+])('%s sends no more requests in a larger cluster', (line) => expectNoGrowth(line, moreOfAll, ['requests']));
+
 it('delete_vhost --pattern with one match lists only its queues', async () => {
   const { requests } = await workOf('delete_vhost --pattern ^v0$ --dry-run', small);
   expect(requests.filter((one) => one.startsWith('GET queues?'))).toEqual([]);

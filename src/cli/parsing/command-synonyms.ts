@@ -136,6 +136,8 @@ const phrases: Readonly<Record<string, string>> = {
   'streams show': 'describe-queue',
   'queues show': 'describe-queue',
   'show queue': 'describe-queue',
+  'exchanges show': 'describe-exchange',
+  'show exchange': 'describe-exchange',
   'queues delete_multiple': 'delete_queue --pattern',
   'queues rebalance': 'rebalance',
   'vhosts delete_multiple': 'delete_vhost --pattern',

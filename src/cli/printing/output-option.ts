@@ -2,7 +2,7 @@ import { UsageError } from '../../errors.ts';
 import { isJson, requireFormatter } from '../../format/formatter.ts';
 import { answerOf } from '../../output/catalogue.ts';
 import { formatOutput } from '../../output/print-output.ts';
-import type { Answer } from '../../output/shapes/shape.ts';
+import { type Answer, done } from '../../output/shapes/shape.ts';
 import { isTable, type OutputFormat } from '../../output/writers.ts';
 import type { CommandClass } from '../declaration/command.ts';
 import { requestedFormatter } from '../flags/global.ts';
@@ -58,7 +58,7 @@ export function withOwnFormat(command: CommandClass, name: string, input: Parsed
     const output = kind === 'stream' || kind === 'run' || formatter === 'json_stream' ? 'ndjson' : 'json';
     return { ...input, flags: { ...flags, output, json: false, formatter: undefined } };
   }
-  if (kind === 'rows' || !command.hasData || 'matches' in Object(shape.schema.properties)) return input;
+  if (kind === 'rows' || shape === done.shape || 'matches' in Object(shape.schema.properties)) return input;
   throw new UsageError(`${name} does not print a table here, so it cannot use --formatter ${formatter}`, {
     hint: `Omit --formatter, or use --output ${kind === 'stream' ? 'ndjson, json or yaml' : 'json, yaml, csv or markdown'}.`,
   });

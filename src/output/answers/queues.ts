@@ -63,6 +63,10 @@ const resized = rows('erlang', { ...queueResult, size: integer });
 const matchingQueues = withMatches({ ...each(text, 'name type'), messages: integer });
 
 const source = { value: anyValue, ...each(text, 'origin policy') };
+const explained = {
+  settings: objects({ key: text, ...source, overrides: objects(source), ignored_because: text }),
+  policies: objects({ ...each(text, 'name kind'), priority: number, applies: boolean, reason: text }),
+};
 export const description = single('json', {
   ...each(text, 'vhost name type state'),
   ...each(boolean, 'durable auto_delete exclusive'),
@@ -71,8 +75,7 @@ export const description = single('json', {
   ...each(integer, 'messages messages_ready messages_unacknowledged'),
   ...each(integer, 'messages_delayed messages_dlx messages_in_unknown_state message_bytes'),
   ...each(number, 'publish_rate deliver_rate ack_rate redeliver_rate'),
-  settings: objects({ key: text, ...source, overrides: objects(source), ignored_because: text }),
-  policies: objects({ ...each(text, 'name kind'), priority: number, applies: boolean, reason: text }),
+  ...explained,
   bindings: objects({ ...each(text, 'source routing_key'), arguments: table }),
   dead_letters: object({ ...each(text, 'exchange routing_key outcome'), queues: texts }),
   consumer_count: integer,
@@ -87,6 +90,29 @@ export const description = single('json', {
   }),
   unknown: objects(each(text, 'subject reason')),
 });
+
+const binding = { ...each(text, 'source destination destination_type routing_key'), arguments: table };
+const route = object({
+  routing_key: text,
+  headers: table,
+  outcome: text,
+  ...each(texts, 'queues possible_queues'),
+  exchanges: objects({ ...each(text, 'name type'), ...each(boolean, 'exists internal predictable') }),
+  hops: objects({ ...binding, ...each(text, 'via state') }),
+  nearest_bindings: objects(binding),
+  router: object(each(text, 'node not_asked_because')),
+});
+export const exchangeDescription = single('json', {
+  ...each(text, 'vhost name type'),
+  ...each(boolean, 'durable auto_delete internal'),
+  ...each(number, 'publish_in_rate publish_out_rate'),
+  ...explained,
+  alternate_exchange: object({ ...each(text, 'name type'), exists: boolean, binding_count: integer }),
+  ...each(objects(binding), 'bindings_in bindings_out'),
+  route,
+  unknown: objects(each(text, 'subject reason')),
+});
+export const previewedMessage = single('json', { ...each(text, 'vhost exchange'), route });
 
 export const dumped = single('json', {
   ...each(text, 'vhost queue file'),
@@ -112,6 +138,8 @@ export const queueAnswers: Answers = {
     }),
   ),
   'describe-queue': description,
+  'describe-exchange': exchangeDescription,
+  publish_message: withOption('dry-run', previewedMessage, done),
   get_messages: rows('json', {
     ...each(text, 'routing_key exchange payload payload_encoding'),
     ...each(integer, 'message_count payload_bytes'),

@@ -10,7 +10,9 @@ import { getDefinition } from './delivery-limit.ts';
 import { policyDefinitionOf, readVhostPolicies } from './policy.ts';
 import { factsOf, type QueueFacts, readQueueFacts, readReadySample } from './queue-facts.ts';
 import { bytesIn, hasLimit, type LengthLimits, roomIn } from './room.ts';
-import { queuesReachedBy, readRoutes } from './routes.ts';
+import type { RouteReader } from './route-reader.ts';
+import { type Envelope, routingKeysOf } from './routes.ts';
+import { queuesAlong, traceRoute } from './trace-route.ts';
 
 /** True if the queue, once it is full, confirms a message and drops its oldest one. An exclusive queue keeps no backlog. */
 export const dropsOldest = (queue: LengthLimits & Pick<QueueFacts, 'definition'>): boolean =>
@@ -48,16 +50,15 @@ export async function findDroppingQueues(
 /** Returns the queues that one message would make drop an older one. `size` is called only if it matters. Throws API errors. */
 export async function publishLosses(
   cluster: Cluster,
-  vhost: string,
-  {
-    exchange,
-    routingKey,
-    headers,
-  }: { exchange: string; routingKey: string; headers: Readonly<Record<string, unknown>> },
+  reader: RouteReader,
+  message: Envelope,
   size: () => Promise<number>,
 ): Promise<readonly Loss[]> {
-  const routes = exchange === '' ? new Map() : await readRoutes(cluster.api, vhost);
-  const reached = queuesReachedBy(routes, exchange, routingKey, headers).filter((name) => name !== '');
+  const { vhost } = reader;
+  const reached =
+    message.exchange === ''
+      ? [...new Set(routingKeysOf(message))].filter((name) => name !== '')
+      : queuesAlong(await traceRoute(reader, message), 'routes', 'possible');
   const names = (await findDroppingQueues(cluster, vhost, reached)).map(({ name }) => name);
   if (names.length === 0) return [];
   const queues = [...(await readQueueFacts(cluster, vhost, names)).values()];

@@ -1,8 +1,17 @@
+import { printJson } from '../../api/json.ts';
 import type { ManagementApi } from '../../api/management-api.ts';
 import { listPolicies, type Policy } from '../../api/policies.ts';
-import { type Binding, type Exchange, exchangeItems, hasVoidValue, listBindings } from '../../api/topology.ts';
+import {
+  type Binding,
+  type Exchange,
+  exchangeItems,
+  hasVoidValue,
+  listBindings,
+  sameArguments,
+} from '../../api/topology.ts';
 import { collectItems } from '../../async/items.ts';
 import { temporaryPrefix } from '../../cluster/stored-runs/migration-objects.ts';
+import { DataError } from '../../errors.ts';
 import type { deadLetterRoute } from './policy.ts';
 
 /** The exchanges of a virtual host by name, without the default exchange and the temporary ones. */
@@ -90,23 +99,72 @@ export function queuesReachedBy(
   routingKey: string,
   headers: Headers = {},
 ): readonly string[] {
-  const keys = [
-    routingKey,
-    ...[headers.CC, headers.BCC].flatMap((more) => (Array.isArray(more) ? more.map(String) : [])),
-  ];
+  const keys = routingKeysOf({ routingKey, headers });
   const matches: typeof canMatch = (type, binding, key) =>
-    type === 'headers' ? matchesHeaders(binding.arguments ?? {}, headers) : canMatch(type, binding, key);
+    type === 'headers' ? matchesHeaders(binding.arguments ?? {}, headers, looksSame) : canMatch(type, binding, key);
   return [...new Set(keys.flatMap((key) => reachedQueues(routes, { exchange, routingKey: key }, matches)))];
 }
 
 type Headers = Readonly<Record<string, unknown>>;
 
-function matchesHeaders({ 'x-match': mode = 'all', ...wanted }: Headers, headers: Headers): boolean {
+/** What routing depends on. The headers are parsed JSON. */
+export interface Envelope {
+  readonly exchange: string;
+  readonly routingKey: string;
+  readonly headers: Headers;
+}
+
+/** Throws DataError for a message that the broker would refuse, and that therefore has no route. */
+export function checkEnvelope({ routingKey, headers }: Envelope): void {
+  if (Buffer.byteLength(routingKey) > 255) throw new DataError('a routing key must not exceed 255 bytes');
+  for (const [name, value] of Object.entries(headers)) {
+    if (value === null) throw new DataError(`the header ${name} must not be null`);
+    if (/^B?CC$/.test(name) && !Array.isArray(value))
+      throw new DataError(`the header ${name} must be a list of routing keys, such as ["a.b"]`);
+  }
+}
+
+export const routingKeysOf = ({ routingKey, headers }: Omit<Envelope, 'exchange'>): readonly string[] => [
+  routingKey,
+  ...[headers.CC, headers.BCC].flatMap((more) =>
+    Array.isArray(more) ? more.filter((key) => typeof key === 'string') : [],
+  ),
+];
+
+export const predictableTypes: readonly string[] = ['direct', 'fanout', 'topic', 'headers'];
+
+export const isPredictable = (type: string): boolean => predictableTypes.includes(type);
+
+/** Returns a test for the bindings of an exchange of this type. Its answer is undefined if only the broker knows. */
+export function matchesMessage(type: string, message: Envelope): (binding: Binding) => boolean | undefined {
+  if (!isPredictable(type)) return () => undefined;
+  const keys = routingKeysOf(message);
+  if (type !== 'headers') return (binding) => keys.some((key) => canMatch(type, binding, key));
+  // The broker removes BCC before it routes.
+  const { BCC: _, ...headers } = message.headers;
+  return ({ arguments: args = {} }) =>
+    matchesHeaders(args, headers, isSame) || (matchesHeaders(args, headers, mayBeSame) ? undefined : false);
+}
+
+type Comparison = (wanted: unknown, given: unknown) => boolean;
+
+function matchesHeaders({ 'x-match': mode = 'all', ...wanted }: Headers, headers: Headers, same: Comparison): boolean {
   const keys = Object.keys(wanted).filter((key) => String(mode).endsWith('-with-x') || !key.startsWith('x-'));
-  // HTTP shows a void value, which matches any other, as "undefined".
-  const matches = (key: string) => key in headers && ['undefined', String(headers[key])].includes(String(wanted[key]));
+  const matches = (key: string) => Object.hasOwn(headers, key) && same(wanted[key], headers[key]);
   return String(mode).startsWith('any') ? keys.some(matches) : keys.every(matches);
 }
+
+/** HTTP shows a void value, which matches any other, as "undefined". */
+const looksSame: Comparison = (wanted, given) => ['undefined', String(given)].includes(String(wanted));
+
+/** Inside an array or a table, the broker also compares the sizes of numbers, which HTTP does not show. */
+const isSame: Comparison = (wanted, given) => printJson(wanted) === printJson(given) && !/^[[{]/.test(printJson(given));
+
+/** Only 3.12 takes 1.0 for 1. */
+const mayBeSame: Comparison = (wanted, given) =>
+  (wanted ?? 'undefined') === 'undefined' ||
+  sameArguments(wanted, given) ||
+  Number(printJson(wanted)) === Number(printJson(given));
 
 function canMatch(type: string, { routing_key: pattern = '' }: Binding, key: string | undefined): boolean {
   if (key === undefined) return true;

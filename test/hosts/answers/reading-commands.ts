@@ -8,6 +8,7 @@ const given: Readonly<Record<string, readonly string[]>> = {
   check_for_quorum_queues_without_an_elected_leader: ['.*'],
   check_port_listener: ['5672'],
   check_protocol_listener: ['amqp'],
+  'describe-exchange': ['amq.direct --routing-key on-2', 'amq.default --routing-key on-2'],
   'describe-queue': ['on-2', 'quorum'],
   export_definitions: ['-'],
   list_channels: ['user vhost consumer_count'],

@@ -115,6 +115,9 @@ withLab('4.2', 'every reading command beside a sick node', (lab) => {
     } else if (name === 'describe-queue') {
       holds(now).toMatchObject({ name: before.name, type: before.type, settings: before.settings });
       holds(code === 0 ? [1] : [1, null]).toContain(now.messages);
+    } else if (name === 'describe-exchange') {
+      // Another node may answer for the router.
+      holds({ ...now.route, router: null }).toEqual({ ...before.route, router: null });
     } else if (name === 'export_definitions') {
       holds(now.queues.length).toBe(before.queues.length);
       holds(now.users.length).toBe(users.length);
