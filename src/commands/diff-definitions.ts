@@ -160,11 +160,11 @@ function undeclaredPermissions(
   wanted: readonly ObjectKind[],
   sides: readonly DefinitionsFile[],
 ): readonly ObjectKind[] {
-  const single = sides.find(({ content }) => content === 'vhost');
-  const lack = single && `${single.name} is the export of one virtual host, which has no permissions`;
+  const single = sides.find((side) => side.content === 'vhost' && !declares(side, 'permissions'));
+  const lack = single && `${single.name} is the export of one virtual host, and has no permissions`;
   if (flags['with-permissions']) {
     if (!lack || wanted.length === 0) return [];
-    throw new DataError(lack, { hint: 'Omit --with-permissions, or compare the export of the cluster.' });
+    throw new DataError(lack, { hint: 'Omit --with-permissions, or export the virtual host again.' });
   }
   const open = wanted.filter((kind) => !sides.every((side) => declares(side, kind)));
   if (open.includes('permissions'))

@@ -34,7 +34,9 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   static override repeatable = true;
   static override args = { file: text('file to write on this machine; - is stdout') };
   static override flags = {
-    vhost: rabbitctlOnly(option('export only this virtual host, without users and permissions', 'p')),
+    vhost: rabbitctlOnly(
+      option('export only this virtual host, with its settings and permissions but without users', 'p'),
+    ),
     'only-vhost': rabbitctlOnly(option('the same as -p')),
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     sorted: rabbitctlOnly(flag('sort and indent, so that the same definitions give the same bytes, as for git')),

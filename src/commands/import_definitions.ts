@@ -6,11 +6,12 @@ import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags
 import { allowMessageLoss } from '../cli/flags/scripts.ts';
 import { invokedTool } from '../cli/process/program.ts';
 import { deserialiseError, openDefinitions } from '../definitions/definitions-file.ts';
+import { teamKinds, vhostKinds } from '../definitions/document.ts';
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.ts';
 import { importLosses } from '../definitions/import-losses.ts';
 import { explainFailedImport, verifyImport } from '../definitions/import-outcome.ts';
 import { JsonSyntaxError } from '../definitions/json-scanner.ts';
-import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '../definitions/placement.ts';
+import { type PlacedDefinitions, placeDefinitions } from '../definitions/placement.ts';
 import { policyWritesOf } from '../definitions/policy-losses.ts';
 import {
   type DefinitionsFile,
@@ -20,7 +21,7 @@ import {
   requireDefinitions,
   unknownNameWarnings,
 } from '../definitions/read-definitions.ts';
-import { describeKeptQueueType, withoutLinks } from '../definitions/vhost-copy.ts';
+import { describeKeptQueueType, findVhost, vhostToImport, withoutLinks } from '../definitions/vhost-copy.ts';
 import { vhostPartOf } from '../definitions/vhost-export.ts';
 import { DataError, NotFound, Unavailable, UsageError } from '../errors.ts';
 import { counted } from '../format/prose.ts';
@@ -36,7 +37,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   static override readonly section = 'definitions';
   static override summary = 'Imports definitions from a file, or from stdin';
   static override description =
-    'Adds objects, and overwrites users, permissions, policies and parameters of the same name. It stops before the import if a policy would drop messages of existing queues, or if a new shovel or upstream would take messages from elsewhere. From RabbitMQ 4.3.9 and 4.4.2, a changed permission closes the connections of its user to that virtual host. A failed import is not undone. --dry-run shows what would change, and `export_definitions` saves the present state.';
+    'Adds objects, and overwrites users, permissions, policies and parameters of the same name. The export of one virtual host creates it if it is missing. It stops before the import if a policy would drop messages of existing queues, or if a new shovel or upstream would take messages from elsewhere. From RabbitMQ 4.3.9 and 4.4.2, a changed permission closes the connections of its user to that virtual host. A failed import is not undone, and prunes nothing. --prune spares a queue that has or may have messages or consumers, with its bindings, policies and dead letter targets. It also spares exclusive and auto-delete objects, and the permissions of your user and of monitoring users. --dry-run shows what would change, and `export_definitions` saves the present state.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override mayEndLogin = true;
@@ -51,6 +52,11 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     verify: rabbitctlOnly(
       flag('also fail if the file has no definitions, or if the import has ended the login that checks the result'),
     ),
+    prune: rabbitctlOnly(
+      flag(
+        'with -p: also apply the settings of the virtual host, and remove the policies, permissions, bindings, exchanges and queues that the lists of the file lack; asks first, and implies --verify',
+      ),
+    ),
     'prune-bindings': rabbitctlOnly(
       flag(
         'after the import, remove each binding that leads to a queue of the file but is not in the file; asks first, and implies --verify',
@@ -63,11 +69,17 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     'rabbitctl import_definitions backup.json',
     'rabbitctl import_definitions backup.json --dry-run',
     'rabbitctl import_definitions backup.json --prune-bindings --dry-run',
+    'rabbitctl import_definitions shop.json -p shop --prune --dry-run',
+    'rabbitctl import_definitions shop.json -p shop --prune --yes',
     'zcat backup.json.gz | rabbitctl import_definitions - --verify',
   ];
 
   override validate(): void {
     const { file } = this.args;
+    if (this.flags.prune && this.flags.vhost === undefined)
+      throw new UsageError('--prune needs -p', { hint: 'Name the virtual host that the file describes with -p.' });
+    if (this.flags.prune && this.flags['prune-bindings'])
+      throw new UsageError('--prune cannot be combined with --prune-bindings', { hint: '--prune includes bindings.' });
     if (!isStdin(file) && !existsSync(file)) throw new DataError(`Bad argument: File ${file} does not exist`);
   }
 
@@ -83,9 +95,9 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
 
   async run(): Promise<Result> {
     const { cluster, args, flags, outputFormat, signal, version, note } = this.context;
-    if (flags['prune-bindings'] && !flags['dry-run'] && !flags.yes && !this.context.interactive) {
-      throw new UsageError('--prune-bindings needs a confirmation, but there is no terminal', {
-        hint: 'Add --dry-run to list the bindings, or --yes to confirm. Nothing was changed.',
+    if ((flags.prune || flags['prune-bindings']) && !flags['dry-run'] && !flags.yes && !this.context.interactive) {
+      throw new UsageError(`--prune${flags.prune ? '' : '-bindings'} needs a confirmation, but there is no terminal`, {
+        hint: `Add --dry-run to list the ${flags.prune ? 'objects' : 'bindings'}, or --yes to confirm. Nothing was changed.`,
       });
     }
     if (flags['skip-if-unchanged']) {
@@ -101,15 +113,13 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     // Fetch the version first, so that a failed lookup cannot make a completed import look failed.
     const { rabbitmq } = await version();
     const { api } = cluster;
-    const [keptType] = await Promise.all([
-      placed?.vhost === undefined || parsed instanceof JsonSyntaxError
-        ? undefined
-        : describeKeptQueueType(api, parsed, placed.vhost),
+    const [{ keptType, team }] = await Promise.all([
+      this.prepareVhost(parsed, placed, rabbitmq),
       placed && pruning?.requireAllBindings(api, placed.objects),
     ]);
     if (keptType !== undefined) note(`Warning: ${keptType}`);
     await this.context.acceptSideEffects(async () =>
-      placed ? this.losses(placed, rabbitmq) : unreadPolicies(rabbitmq),
+      placed ? this.losses(placed, rabbitmq, team?.plan.losses) : unreadPolicies(rabbitmq),
     );
     if (flags['dry-run'] && placed !== undefined) {
       const { dryRunImport } = await import('../definitions/dry-run.ts');
@@ -119,10 +129,11 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         json: outputFormat !== 'text',
         verify: this.isStrict,
         keepsQueueType: keptType !== undefined,
-        findStale: pruning && (() => pruning.findStaleBindings(api, placed.objects)),
+        findStale: team ? async () => team.plan : pruning && (() => pruning.findStaleBindings(api, placed.objects)),
       });
       return (await Promise.all([preview, checkBodyLimit(cluster, source, rabbitmq, note)]))[0];
     }
+    await team?.confirm();
     const { objects, vhost } = placed ?? {};
     const typed = {
       file: file ?? 'FILE',
@@ -135,12 +146,13 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     try {
       await withQuorumQueueHint(importWithoutGrants(api, { source, objects, vhost, warn: note, signal }), version);
     } catch (error) {
-      if (error instanceof NotFound && vhost !== undefined) throw missingTargetVhost(vhost);
+      if (error instanceof NotFound && vhost !== undefined) throw noSuchVhost(vhost)();
       throwIfUnread(error, syntaxFault);
       throw finished ? await explainFailedImport(reworded(error), finished) : reworded(error);
     }
     if (finished) await verifyImport(finished, { isStrict: this.isStrict, needsProof: this.verifies }, note);
     else note(`imported, but the result could not be verified: ${syntaxFault?.split('\n')[0]}`);
+    if (team) return team.prune();
     if (pruning && objects)
       return (await import('../changes/prune-bindings.ts')).pruneBindings(this.context, api, objects);
     if (outputFormat === 'json' || flags.quiet || flags.silent) return nothing;
@@ -157,17 +169,51 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
 
   /** An old binding may go only when the one that replaces it is there. */
   private get verifies(): boolean {
-    return this.flags.verify || this.flags['prune-bindings'];
+    return this.flags.verify || this.flags.prune || this.flags['prune-bindings'];
   }
 
-  private async losses(placed: PlacedDefinitions, version: string): Promise<readonly Loss[]> {
+  /** For an import into one virtual host: adds its entry to the objects if that must be written, and plans --prune. */
+  private async prepareVhost(
+    parsed: DefinitionsFile | JsonSyntaxError,
+    placed: PlacedDefinitions | undefined,
+    version: string,
+  ) {
+    const { context } = this;
+    const { cluster, flags, outputFormat, note } = context;
+    if (placed?.vhost === undefined || parsed instanceof JsonSyntaxError) {
+      if (flags.prune) throw new UsageError('--prune needs the export of one virtual host');
+      return {};
+    }
+    const { vhost, objects } = placed;
+    const present = await findVhost(cluster.api, vhost);
+    if (present && !flags.prune) return { keptType: describeKeptQueueType(parsed, present) };
+    const entry = vhostToImport(parsed, vhost, present);
+    if (entry) objects.add('vhosts', entry);
+    if (!present && !flags['dry-run'] && !flags.quiet && !flags.silent && outputFormat === 'text')
+      note(visible(`Virtual host "${vhost}" does not exist, so the import creates it.`));
+    if (!flags.prune) return {};
+    const { preparePrune } = await import('../changes/prune.ts');
+    const { prunedLosses } = await import('../losses/pruned-losses.ts');
+    const target = { vhost, version, file: objects, lists: parsed.lists ?? new Set<string>() };
+    const lossesOf = prunedLosses.bind(undefined, context, target);
+    return { team: await preparePrune(context, parsed, { ...target, exists: present !== undefined, lossesOf }) };
+  }
+
+  private async losses(
+    placed: PlacedDefinitions,
+    version: string,
+    ofPruning: readonly Loss[] = [],
+  ): Promise<readonly Loss[]> {
     const { context } = this;
     const found = [
       policyLosses(context, policyWritesOf(placed)),
       importLosses(context.cluster, placed.objects),
       importedPermissionLosses(context, placed.objects, version),
+      ofPruning,
     ];
-    return (await Promise.all(found)).flat();
+    // Pruning judges the policies of the file again.
+    const all = (await Promise.all(found)).flat();
+    return [...new Map(all.map((loss) => [`${loss.object}: ${loss.effect}`, loss])).values()];
   }
 
   /** Reads the file, without what -p and --omit-links leave out. */
@@ -181,14 +227,14 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     if (parsed instanceof JsonSyntaxError) throw deserialiseError(parsed.hint);
     let { source } = opened;
     if (only !== undefined && parsed.content === 'cluster') {
-      source = await vhostPartOf(source, only);
-      if (parsed.vhost !== only)
-        note(visible(`-p leaves out users, permissions, global parameters and all virtual hosts but "${only}".`));
+      source = await vhostPartOf(source, only, flags.prune ? teamKinds : vhostKinds);
+      const omitted = `users, ${flags.prune ? '' : 'permissions, '}global parameters`;
+      if (parsed.vhost !== only) note(visible(`-p leaves out ${omitted} and all virtual hosts but "${only}".`));
     }
     if (flags['omit-links']) source = withoutLinks(source);
     if (source === opened.source) return opened;
-    const { objects, content, vhost } = await loadDefinitions(source);
-    return { source, parsed: { ...parsed, objects, ...(only !== undefined && { content, vhost }) } };
+    const { objects, content, vhost, settings } = await loadDefinitions(source);
+    return { source, parsed: { ...parsed, objects, ...(only !== undefined && { content, vhost, settings }) } };
   }
 
   /** Like rabbitmqctl, a plain import leaves the judgement of the text to the server. Undefined for invalid JSON. */
@@ -203,7 +249,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     for (const line of unknownNameWarnings(parsed)) note(line);
     if (!isPlain) requireDefinitions(parsed);
     else if (parsed.content === 'other') note(`Warning: ${describeOtherContent(parsed)}`);
-    if (flags['dry-run'] && parsed.malformedList !== undefined) {
+    if ((flags['dry-run'] || flags.prune) && parsed.malformedList !== undefined) {
       throw new DataError(
         `the import would fail: "${parsed.malformedList}" in ${parsed.name} must be a list of objects`,
         {
@@ -212,7 +258,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         },
       );
     }
-    const placed = placeDefinitions(parsed, flags.vhost);
+    const placed = placeDefinitions(parsed, flags.vhost, teamKinds);
     if (
       placed.vhost !== undefined &&
       flags.vhost === undefined &&

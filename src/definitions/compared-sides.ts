@@ -1,10 +1,9 @@
 // Reads from a cluster what a comparison needs.
 
 import type { ManagementApi } from '../api/management-api.ts';
-import { listVhostPermissions, listVhostTopicPermissions } from '../api/permissions.ts';
 import { DefinedObjects } from './defined-objects.ts';
 import { readNamedObjects } from './named-objects.ts';
-import { readVhostExports, unlessRefused, type Waiting } from './partial-export.ts';
+import { readVhostWithPermissions, type Waiting } from './partial-export.ts';
 import { comparedVhost } from './placement.ts';
 import { type DefinitionsFile, fetchDefinitions, type ReadDefinitionsOptions } from './read-definitions.ts';
 import { usersOf } from './vhost-scope.ts';
@@ -49,12 +48,5 @@ export async function fetchSides(
 /** The virtual host with its objects and permissions. Undefined if only the export of the cluster can answer. */
 async function fetchVhost(api: ManagementApi, vhost: string, options: Waiting): Promise<DefinedObjects | undefined> {
   const objects = new DefinedObjects();
-  if (!(await readVhostExports(api, [vhost], objects, options))) return undefined;
-  const lists = await unlessRefused(
-    Promise.all([listVhostPermissions(api, vhost), listVhostTopicPermissions(api, vhost)]),
-  );
-  if (lists === undefined) return undefined;
-  for (const permission of lists[0]) objects.add('permissions', { ...permission });
-  for (const permission of lists[1]) objects.add('topic_permissions', { ...permission });
-  return objects;
+  return (await readVhostWithPermissions(api, vhost, objects, options)) && objects;
 }

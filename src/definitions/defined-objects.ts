@@ -138,11 +138,11 @@ export class DefinedObjects {
     return vhosts.every((vhost) => this.queueTypeIn(vhost) === other.queueTypeIn(vhost));
   }
 
-  /** Returns a copy in which every object belongs to `vhost`. */
-  movedTo(vhost: string): DefinedObjects {
+  /** Returns a copy in which every object of these kinds belongs to `vhost`. */
+  movedTo(vhost: string, kinds?: readonly ObjectKind[]): DefinedObjects {
     const moved = new DefinedObjects();
     moved.queueTypes.set(undefined, this.queueTypeIn(undefined));
-    for (const index of this.indexes()) {
+    for (const index of this.indexes(kinds)) {
       const { kind, record } = this.at(index);
       moved.add(kind, { ...record, vhost });
     }

@@ -50,10 +50,13 @@ export const withoutKeys = (fields: unknown, keys: RegExp): Fields =>
 
 export const hasKeys = ({ definition = {} }: Policy): boolean => Object.keys(definition).length > 0;
 
-/** The kinds that the export of one virtual host has. */
+/** The kinds that the server exports and imports for one virtual host. */
 export const vhostKinds: readonly ObjectKind[] = ['parameters', 'policies', 'exchanges', 'queues', 'bindings'];
 
 export const permissionKinds: readonly ObjectKind[] = ['permissions', 'topic_permissions'];
+
+/** The kinds in rabbitctl's export of one virtual host. */
+export const teamKinds: readonly ObjectKind[] = [...permissionKinds, ...vhostKinds];
 
 /** How objects of one kind are identified and compared. */
 export interface ObjectKindSpec {

@@ -16,7 +16,7 @@ import { findObstacles, type Obstacle, type Obstacles, obstacleText, refusalsTex
 import { fetchBroker, fetchImportTarget, type ImportPreview, previewImport } from './import-preview.ts';
 import { jsonPieces, LazyList, writePieces } from './lazy-list.ts';
 import { isOwnObject } from './own-objects.ts';
-import { missingTargetVhost, type PlacedDefinitions } from './placement.ts';
+import type { PlacedDefinitions } from './placement.ts';
 import { type PolicyContext, previewPolicy } from './single-policy.ts';
 import type { StaleBindings } from './stale-bindings.ts';
 import { scopeOfImport } from './vhost-scope.ts';
@@ -29,7 +29,7 @@ interface DryRunImportOptions {
   readonly verify: boolean;
   /** The virtual host would keep another default queue type than the file has. */
   readonly keepsQueueType?: boolean;
-  /** With --prune-bindings. */
+  /** With --prune or --prune-bindings. */
   readonly findStale?: (() => Promise<StaleBindings>) | undefined;
 }
 
@@ -42,7 +42,7 @@ interface Report extends ImportPreview, Obstacles {
 /** A report with more lines is streamed instead of being built in memory for a formatter. */
 const maxFormattedLines = 50_000;
 
-/** Previews an import, changing nothing. Exits with 69 if it would fail. Throws DataError for a missing virtual host. */
+/** Previews an import, changing nothing. Exits with 69 if it would fail. */
 export async function dryRunImport(
   api: ManagementApi,
   { objects, vhost }: PlacedDefinitions,
@@ -54,7 +54,6 @@ export async function dryRunImport(
     fetchBroker(api, version),
     findStale?.(),
   ]);
-  if (vhost !== undefined && !current.has('vhosts', { name: vhost })) throw missingTargetVhost(vhost);
   const obstacles = findObstacles(current, objects, broker);
   const preview = previewImport(current, objects, obstacles.excludes);
   const pruned = new Set(stale?.removable.map(objectText));
@@ -98,8 +97,12 @@ export function* dryRunLines(report: Report): Generator<string, void> {
   for (const object of added) yield line(`+ ${objectText(object)}`);
   for (const { object, fields } of changed) yield line(`~ ${objectText(object)}: ${fieldsText(fields)}`);
   for (const object of stale?.removable ?? []) yield line(`- ${objectText(object)}`);
-  for (const { object, harm } of stale?.spared ?? [])
-    yield line(`! ${objectText(object)} would not be removed: ${harm.problem}. ${harm.remedy}`);
+  const said = new Set(['']);
+  for (const { object, harm } of stale?.spared ?? []) {
+    const remedy = said.has(harm.remedy) ? '' : ` ${harm.remedy}`;
+    said.add(harm.remedy);
+    yield line(`! ${objectText(object)} would not be removed: ${harm.problem}.${remedy}`);
+  }
   for (const { object, fields } of kept)
     yield line(`! ${objectText(object)} would not be changed: ${fieldsText(fields)}`);
   for (const obstacle of skipped) yield `! ${obstacleText(obstacle, 'would be skipped')}\n`;
@@ -135,10 +138,17 @@ export function dryRunJson(report: Report): object {
     uncertain: uncertain.map(obstacleJson),
     ...(stale && {
       pruned: stale.removable.map(removalJson),
-      spared: stale.spared.map(({ object: { kind, vhost, name }, harm }) => ({ kind, vhost, name, reasons: [harm] })),
+      spared: stale.spared.map(sparedJson),
     }),
   };
 }
+
+export const sparedJson = ({ object: { kind, vhost, name }, harm }: StaleBindings['spared'][number]): object => ({
+  kind,
+  vhost,
+  name,
+  reasons: [harm],
+});
 
 const obstacleJson = ({ object: { kind, vhost, name }, refusals }: Obstacle): object => ({
   kind,

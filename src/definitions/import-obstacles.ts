@@ -50,7 +50,10 @@ export function findObstacles(current: DefinedObjects, file: DefinedObjects, bro
         rule: 'reference',
         effect: missingReferenceEffect(kind, broker.version),
         problem: `${kindSpecs[missing[0]].noun} "${String(missing[1].name)}" does not exist`,
-        remedy: 'Add it to the file, or create it first.',
+        remedy:
+          missing[0] === 'users' && file.ofKind('users').length === 0
+            ? 'Create the user first, or remove its permissions from the file.'
+            : 'Add it to the file, or create it first.',
       });
     }
     const limit = kind === 'queues' ? fullVhosts.get(vhost) : undefined;

@@ -4,6 +4,7 @@ import { listNodes } from '../api/nodes.ts';
 import { getOverview } from '../api/overview.ts';
 import { asRecord } from '../api/shapes.ts';
 import { exchangeItems } from '../api/topology.ts';
+import { listUsers } from '../api/users.ts';
 import { asUnknown } from '../errors.ts';
 import type { Broker } from '../versions/refusals/refusals.ts';
 import { type DefinedObject, DefinedObjects } from './defined-objects.ts';
@@ -15,11 +16,11 @@ import {
   isPassword,
   objectText,
 } from './differences.ts';
-import { kindSpecs } from './document.ts';
+import { kindSpecs, permissionKinds } from './document.ts';
 import { isBuiltInExchange, referencesOf } from './import-obstacles.ts';
 import { LazyList } from './lazy-list.ts';
 import { belongsToLink } from './link-exchanges.ts';
-import { readVhostExports } from './partial-export.ts';
+import { readVhostExports, readVhostWithPermissions } from './partial-export.ts';
 import { fetchDefinitions, type ReadDefinitionsOptions } from './read-definitions.ts';
 
 /** The predicted effect of an import. */
@@ -116,7 +117,13 @@ export async function fetchImportTarget(
   readOptions: ReadDefinitionsOptions = {},
 ): Promise<DefinedObjects> {
   const part = new DefinedObjects();
-  const isEnough = scope && (await readVhostExports(api, scope, part, options));
+  // Only a file for one virtual host has both a scope and permissions.
+  const team = file.indexes(permissionKinds).next().done ? undefined : scope?.[0];
+  const isEnough =
+    team === undefined
+      ? scope && (await readVhostExports(api, scope, part, options))
+      : await readVhostWithPermissions(api, team, part, options);
+  if (isEnough && team !== undefined) for (const { name } of await listUsers(api)) part.add('users', { name });
   const current = isEnough ? part : await fetchDefinitions(api, 'the export', options, readOptions);
   const vhosts = new Set<string | undefined>();
   for (const { vhost, record } of file.ofKind('exchanges')) {

@@ -1,4 +1,5 @@
-import { type Fields, importDefinitions, rewriteList } from '../api/definitions.ts';
+import { type Fields, importDefinitions, type ObjectKind, rewriteList } from '../api/definitions.ts';
+import { printJson } from '../api/json.ts';
 import type { ManagementApi, RequestOptions } from '../api/management-api.ts';
 import { getEffectiveConfiguration } from '../api/nodes.ts';
 import { getOverview, identityColumns } from '../api/overview.ts';
@@ -14,10 +15,10 @@ import { visible } from '../format/visible.ts';
 import { commandToType } from '../text/advice.ts';
 import { utf8Chunks } from '../text/text-input.ts';
 import { hasFeature } from '../versions/capabilities.ts';
-import type { DefinedObjects } from './defined-objects.ts';
-import { isOperatorPolicy, operatorPolicyOf } from './document.ts';
+import { DefinedObjects } from './defined-objects.ts';
+import { isOperatorPolicy, operatorPolicyOf, permissionKinds } from './document.ts';
 import { readNamedOrAll } from './named-objects.ts';
-import type { DefinitionsSource } from './read-definitions.ts';
+import { type DefinitionsSource, textSource } from './read-definitions.ts';
 
 export interface ImportOptions extends Pick<RequestOptions, 'signal' | 'deadline'> {
   readonly source: DefinitionsSource;
@@ -38,8 +39,23 @@ export async function importWithoutGrants(
   { source, objects, vhost, warn, ...options }: ImportOptions,
 ): Promise<void> {
   const send = () => sendDefinitions(api, { source, objects, vhost, ...options });
-  // Only the list `vhosts` creates any, and an import into one virtual host ignores it.
-  if (vhost !== undefined || objects?.ofKind('vhosts').length === 0) return send();
+  if (vhost !== undefined) {
+    // The server's import into one virtual host neither creates it nor sets permissions.
+    const sendKinds = async (kinds: readonly ObjectKind[]) => {
+      const lists = kinds.map(
+        (kind) => [kind, [...(objects?.ofKind(kind) ?? [])].map(({ record }) => record)] as const,
+      );
+      const part = new DefinedObjects();
+      for (const [kind, records] of lists) for (const record of records) part.add(kind, record);
+      const text = textSource(source.name, printJson(Object.fromEntries(lists)));
+      if (part.size > 0) await importWithoutGrants(api, { source: text, objects: part, warn, ...options });
+    };
+    await sendKinds(['vhosts']);
+    await send();
+    return sendKinds(permissionKinds);
+  }
+  // Only the list `vhosts` creates any.
+  if (objects?.ofKind('vhosts').length === 0) return send();
   // Fetch these first: the import may change rabbitctl's own password.
   const [before, user] = await Promise.all([existingVhosts(api, objects), whoAmI(api)]);
   const imported = send();

@@ -5,6 +5,7 @@ import { LoginRefused } from '../api/errors.ts';
 import { parseJson } from '../api/json.ts';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.ts';
 import type { Overview } from '../api/overview.ts';
+import { listVhostPermissions, listVhostTopicPermissions } from '../api/permissions.ts';
 import { asRecord } from '../api/shapes.ts';
 import { mapSideBySide } from '../async/side-by-side.ts';
 import { isAscii, listInternalExchanges, readExporter } from '../cluster/export-fallback.ts';
@@ -41,6 +42,17 @@ export async function readVhostExports(
   const parts = await unlessRefused(mapSideBySide(vhosts, (vhost) => fetchPart(api, vhost, version, options)));
   for (const part of parts ?? []) addPart(part, version, into);
   return parts && exporter;
+}
+
+/** Like `readVhostExports` for one virtual host and its permissions, but `into` is incomplete if this returns undefined. */
+export async function readVhostWithPermissions(api: ManagementApi, vhost: string, into: Collector, options: Waiting) {
+  const versions = await readVhostExports(api, [vhost], into, options);
+  const lists =
+    versions &&
+    (await unlessRefused(Promise.all([listVhostPermissions(api, vhost), listVhostTopicPermissions(api, vhost)])));
+  for (const permission of lists?.[0] ?? []) into.add('permissions', { ...permission });
+  for (const permission of lists?.[1] ?? []) into.add('topic_permissions', { ...permission });
+  return lists && versions;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { DataError, UsageError } from '../errors.ts';
 import { visible } from '../format/visible.ts';
-import { commandToType } from '../text/advice.ts';
 import type { DefinedObjects } from './defined-objects.ts';
+import { vhostKinds } from './document.ts';
 import type { DefinitionsFile } from './read-definitions.ts';
 
 /** The objects of a file, in the virtual hosts that they will belong to. */
@@ -11,15 +11,18 @@ export interface PlacedDefinitions {
   readonly vhost?: string | undefined;
 }
 
-/** Decides where an import puts the objects. `requested` is the value of -p. Throws UsageError, DataError. */
-export function placeDefinitions(file: DefinitionsFile, requested?: string): PlacedDefinitions {
+/**
+ * Decides where an import puts the objects. `requested` is the value of -p. Of the export of one virtual host it takes
+ * only the `kinds`, because a new cluster lacks the users of its permissions. Throws UsageError, DataError.
+ */
+export function placeDefinitions(file: DefinitionsFile, requested?: string, kinds = vhostKinds): PlacedDefinitions {
   const { content, objects } = file;
   if (content !== 'vhost') return { objects };
   const vhost = requested ?? file.vhost;
   if (vhost === undefined) throw unnamedVhost(file);
   // An empty name would address the whole cluster.
   if (vhost === '') throw new UsageError('the name of the virtual host is empty', { hint: 'Name one with -p.' });
-  return { objects: objects.movedTo(vhost), vhost };
+  return { objects: objects.movedTo(vhost, kinds), vhost };
 }
 
 /** Places both sides of a comparison. If a virtual host is returned, only its objects are compared. Throws DataError. */
@@ -59,10 +62,4 @@ function namesVhost({ objects }: DefinitionsFile, vhost: string): boolean {
 const unnamedVhost = ({ name }: DefinitionsFile): DataError =>
   new DataError(`${name} is the export of one virtual host, and does not name it`, {
     hint: 'Name the virtual host: with -p for import_definitions and diff-definitions, or as "original_vhost_name" in the file.',
-  });
-
-/** The error of a dry run and an import for the export of a virtual host that the cluster lacks. */
-export const missingTargetVhost = (vhost: string): DataError =>
-  new DataError(`Virtual host '${visible(vhost)}' does not exist`, {
-    hint: `The import goes into one virtual host. Select another one with -p, or create it: ${commandToType('add_vhost', [vhost])}`,
   });

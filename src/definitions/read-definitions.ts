@@ -11,7 +11,7 @@ import { visible } from '../format/visible.ts';
 import { fileError, readingFile } from '../system/file-error.ts';
 import { decodeChunks } from '../text/text-input.ts';
 import { DefinedObjects } from './defined-objects.ts';
-import { kindSpecs, vhostKinds } from './document.ts';
+import { kindSpecs, permissionKinds, vhostKinds } from './document.ts';
 import { JsonScanner, JsonSyntaxError } from './json-scanner.ts';
 import { describeUnknownNames, type UnknownName, UnknownNames } from './unknown-names.ts';
 
@@ -164,7 +164,8 @@ class DefinitionsReader {
   #add(kind: ObjectKind, json: string): void {
     const record = asRecord(parseJson(json));
     this.#unknown.addObject(kind, record);
-    if (!vhostKinds.includes(kind)) this.#hasGlobalObject = true;
+    const isOfVhost = vhostKinds.includes(kind) || (permissionKinds.includes(kind) && !('vhost' in record));
+    if (!isOfVhost) this.#hasGlobalObject = true;
     else if (typeof record.vhost !== 'string') this.#hasUnplacedObject = true;
     else {
       if (this.#vhosts.size < 2) this.#vhosts.add(record.vhost);

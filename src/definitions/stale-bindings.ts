@@ -20,7 +20,7 @@ export interface StaleBindings {
   readonly spared: readonly { readonly object: DefinedObject; readonly harm: Harm }[];
 }
 
-interface Harm {
+export interface Harm {
   readonly rule: string;
   readonly problem: string;
   readonly remedy: string;
@@ -114,14 +114,14 @@ const vhostsOfQueues = (file: DefinedObjects): readonly string[] =>
 
 const keyOf = (...names: readonly unknown[]): string => JSON.stringify(names);
 
-const deletesExchange = (vhost: string, name: string): Harm => ({
+export const deletesExchange = (vhost: string, name: string): Harm => ({
   rule: 'auto-delete',
   problem: `the broker would delete the auto-delete exchange ${name} with its last binding`,
   remedy: `Give it a binding in the file, or delete it: ${commandToType('delete_exchange', [name], { vhost })}`,
 });
 
 /** The ring has one entry for a queue, and loses it with any of the queue's bindings. */
-const leavesRing = (vhost: string, source: string, destination: string): Harm => ({
+export const leavesRing = (vhost: string, source: string, destination: string): Harm => ({
   rule: 'hash-ring',
   problem: `queue ${destination} would leave the hash ring, although it has another binding`,
   remedy: `Delete all of them, and then import the file again: ${commandToType('delete_binding', [], { vhost, source, destination, pattern: '^' })}`,

@@ -8,7 +8,7 @@ import { visible } from '../format/visible.ts';
 import { hideInUri } from '../text/hide-secrets.ts';
 import { features, hasFeature } from '../versions/capabilities.ts';
 import { findRefusals } from '../versions/refusals/refusals.ts';
-import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.ts';
+import { changePolicies, hasKeys, listOf, policiesOf, teamKinds, vhostKinds, withoutKeys } from './document.ts';
 import {
   convertExport,
   convertMirroredQueues,
@@ -45,7 +45,9 @@ export async function* transformExport(
       ? asRecord(parseJson(await text(exportDefinitions(api, undefined, { signal }))))
       : await fetchVhostDocument(api, vhost, { signal });
   const result = transformDefinitions(document, options);
-  yield Buffer.from(printJson(vhost === undefined ? result : asVhostExport(result)));
+  // An empty list would make --prune remove all permissions.
+  const kinds = options.names.includes('exclude_permissions') ? vhostKinds : teamKinds;
+  yield Buffer.from(printJson(vhost === undefined ? result : asVhostExport(result, kinds)));
 }
 
 /** Applies the named transformations in order. */

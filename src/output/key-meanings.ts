@@ -309,9 +309,9 @@ export const keyMeanings: Readonly<Record<string, Readonly<Record<string, string
     skipped: 'It lists the objects that the import would leave out, although it reports success.',
     uncertain: 'It lists the objects whose outcome rabbitctl cannot predict.',
   },
-  '`import_definitions --prune-bindings --dry-run`': {
-    pruned: 'It lists the bindings that would be removed.',
-    spared: 'It lists the bindings that would stay, because their removal would take more than the binding.',
+  '`import_definitions --prune` and `--prune-bindings`': {
+    pruned: 'It lists the objects that were removed, or in a dry run would be.',
+    spared: 'It lists the objects that stay although the file lacks them, each with the reason.',
   },
   '`support-bundle`': {
     shortened: 'It lists the files of which the bundle has only a part.',

@@ -144,6 +144,13 @@ function definitionLines(): Line[] {
     own('export_definitions - --only-vhost shop', get('definitions/shop')),
     own('import_definitions shop.json', send('POST', 'definitions', one), written),
     own('import_definitions all.json --dry-run', get('definitions'), exported),
+    own(
+      'import_definitions team.json -p shop --prune --dry-run',
+      get('definitions/shop', 'queues/shop', 'bindings/shop'),
+      {
+        before: `${get('definitions/shop')} > team.json`,
+      },
+    ),
     own('diff-definitions all.json lab', get('definitions'), { ...exported, findings: 1 }),
     own('diff-definitions all.json lab -p shop', get('definitions/shop'), { ...exported, findings: 1 }),
     own('backup out', withEachHost(get('definitions'), 'tar c /etc/rabbitmq'), { before: 'rm -rf out' }),

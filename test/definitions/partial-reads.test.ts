@@ -67,6 +67,8 @@ describe('the export of one virtual host', () => {
       'GET definitions/v': ['{"metadata":{"tags":["stored"]},"limits":[],"queues":[{"name":"q"}]}'],
       'GET vhosts/v': { description: 'undefined', default_queue_type: 'quorum', metadata: { tags: [] } },
       'GET exchanges/v': [inner],
+      'GET vhosts/v/permissions': [{ vhost: 'v', user: 'app' }],
+      'GET vhosts/v/topic-permissions': [],
       ...more,
     };
     const document = await fetchVhostDocument(fakeApi(answers, seen), vhost, {});
@@ -81,6 +83,7 @@ describe('the export of one virtual host', () => {
   ])('has what the export of %s has', async (version, settings, exchanges) => {
     const { vhosts, ...rest } = await read({ rabbitmq_version: version });
     expect(vhosts).toEqual([{ name: 'v', ...settings }]);
+    expect(rest.permissions).toEqual([{ vhost: 'v', user: 'app' }]);
     expect(rest).toMatchObject({ rabbit_version: version, queues: [{ vhost: 'v' }], exchanges, isWhole: false });
   });
 

@@ -212,11 +212,13 @@ export const reportAnswers: Answers = {
     variants: {
       default: done,
       '--dry-run': single('json', importPreview),
+      '--prune': single('json', { result: text, pruned: differences, spared: obstacles }),
+      '--prune --dry-run': single('json', { ...importPreview, pruned: differences, spared: obstacles }),
       '--prune-bindings': single('json', { result: text, pruned: differences }),
       '--prune-bindings --dry-run': single('json', { ...importPreview, pruned: differences, spared: obstacles }),
     },
     select: ({ flags }) =>
-      ['prune-bindings', 'dry-run'].flatMap((name) => (flags[name] ? `--${name}` : [])).join(' ') || 'default',
+      ['prune', 'prune-bindings', 'dry-run'].flatMap((name) => (flags[name] ? `--${name}` : [])).join(' ') || 'default',
   },
   export_definitions: {
     variants: { file: done, stdout: document },

@@ -74,7 +74,7 @@ it.each([
   ['rolling-upgrade history --khepri', '--khepri has no effect on rolling-upgrade history'],
   ['rolling-restart --take-over', '--take-over has no effect on rolling-restart'],
   ['close_all_connections -p shop --global why', '--vhost has no effect together with --global'],
-  ['import_definitions all.json --prune', 'Did you mean --prune-bindings?'],
+  ['import_definitions all.json --prune-binding', 'Did you mean --prune-bindings?'],
   ['load-messages --queue orders', 'Did you mean --to?'],
   ['load-messages --to orders --allow-overflow', 'Did you mean --allow-message-loss or --allow-inexact?'],
   ['migrate-queues run --allow-missing-messages', 'Did you mean --allow-message-loss or'],

@@ -10,7 +10,7 @@ const given: Readonly<Record<string, readonly string[]>> = {
   check_protocol_listener: ['amqp'],
   'describe-exchange': ['amq.direct --routing-key on-2', 'amq.default --routing-key on-2'],
   'describe-queue': ['on-2', 'quorum'],
-  export_definitions: ['-'],
+  export_definitions: ['-', '- -p /'],
   list_channels: ['user vhost consumer_count'],
   list_consumers: ['queue_name consumer_tag'],
   list_policies_that_match: ['on-2'],

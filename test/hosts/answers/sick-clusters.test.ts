@@ -120,7 +120,8 @@ withLab('4.2', 'every reading command beside a sick node', (lab) => {
       holds({ ...now.route, router: null }).toEqual({ ...before.route, router: null });
     } else if (name === 'export_definitions') {
       holds(now.queues.length).toBe(before.queues.length);
-      holds(now.users.length).toBe(users.length);
+      holds(now.users?.length).toBe(argv.includes('-p') ? undefined : users.length);
+      holds(now.permissions.length).toBe(before.permissions.length);
     } else if (/^(quorum|stream)_status$/.test(name)) for (const node of others) holds(stdout).toContain(node);
     else holds(sorted(now)).toEqual(sorted(before));
   }

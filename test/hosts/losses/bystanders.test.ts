@@ -115,7 +115,7 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
     const shovel = { 'src-uri': 'amqp://', 'src-queue': 'failed', 'dest-uri': 'amqp://', 'dest-queue': 'orders' };
     const files = {
       ...{ 'backup.json': named('/'), 'dead.ndjson': message, 'shovel.json': shovel, 'key.json': {} },
-      ...{ 'message.bin': 'new', 'west.txt': 'secret' },
+      ...{ 'message.bin': 'new', 'west.txt': 'secret', 'shop.json': { ...named('shop'), bindings: [] } },
     };
     for (const [name, content] of Object.entries(files))
       writeFileSync(join(operator.home, name), JSON.stringify(content));
