@@ -1,9 +1,12 @@
 import { setTimeout } from 'node:timers/promises';
 import { getQueue, getQueueCounts, type Queue } from '../api/queues.ts';
+import { systemClock } from '../async/clock.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Unavailable } from '../errors.ts';
 import { isServing } from '../queues/shards.ts';
+import { findWithheld, withheldText } from '../queues/withheld-messages.ts';
 import { commandToType } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 import type { AmqpSession } from './session.ts';
 
 /** In ms. The state and the counts over HTTP follow the queue within about 5 s. */
@@ -35,4 +38,19 @@ export async function countQueue(
     }
     await setTimeout(pause);
   }
+}
+
+/** Says what a `reader`, such as a dump, will lack because the quorum queue does not deliver it. Throws API errors. */
+export async function describeWithheld(
+  cluster: Cluster,
+  vhost: string,
+  queue: string,
+  signal: AbortSignal,
+  reader: string,
+): Promise<string | undefined> {
+  const counts = await getQueueCounts(cluster.api, vhost, queue);
+  if (counts.messages === undefined && hasFeature((await cluster.version()).rabbitmq, 'quorum_delayed_messages'))
+    return `queue "${queue}" does not report its messages, so the ${reader} may lack delayed ones`;
+  const [withheld] = await findWithheld(cluster.api, vhost, [counts], (ms) => systemClock.sleep(ms, signal));
+  return withheld && `the ${reader} lacks what queue "${queue}" does not deliver now: ${withheldText(withheld)}`;
 }

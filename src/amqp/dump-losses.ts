@@ -5,11 +5,17 @@ import { countLastDeliveries, isEmpty, requeueLosses } from '../queues/rules/las
 import { findAmqp10Use } from './amqp10.ts';
 import type { DumpRequest } from './dump.ts';
 
-type Request = Pick<DumpRequest, 'vhost' | 'queue' | 'removes' | 'limit' | 'allowsInexact'>;
+type Request = Pick<DumpRequest, 'vhost' | 'queue' | 'removes' | 'limit' | 'allowsInexact' | 'filter'>;
 
 /** Returns what a dump would lose. Throws API errors. */
 export const dumpLosses = async (cluster: Cluster, request: Request): Promise<readonly Loss[]> =>
-  (await Promise.all([atDeliveryLimit(cluster, request), ofAmqp10(cluster, request)])).flat();
+  (
+    await Promise.all([(request.filter ? searchLosses : atDeliveryLimit)(cluster, request), ofAmqp10(cluster, request)])
+  ).flat();
+
+/** Returns what a search would lose: it may requeue any message of the queue. Throws API errors. */
+export const searchLosses = (cluster: Cluster, { vhost, queue }: Pick<Request, 'vhost' | 'queue'>) =>
+  atDeliveryLimit(cluster, { vhost, queue, removes: false, limit: undefined, allowsInexact: false });
 
 async function atDeliveryLimit(cluster: Cluster, { vhost, queue, removes, limit }: Request): Promise<readonly Loss[]> {
   const found = await findDeliveryLimit(cluster, vhost, queue);

@@ -1,22 +1,20 @@
-import { getQueueCounts, type Queue } from '../api/queues.ts';
-import { systemClock } from '../async/clock.ts';
-import type { Cluster } from '../cluster/cluster.ts';
+import type { Queue } from '../api/queues.ts';
 import { CheckFailed, Unavailable, UsageError } from '../errors.ts';
 import { counted } from '../format/prose.ts';
 import { type DeliveryLimit, findDeliveryLimit } from '../queues/rules/delivery-limit.ts';
 import { hasSingleConsumer } from '../queues/single-consumer.ts';
-import { findWithheld, withheldText } from '../queues/withheld-messages.ts';
-import { hasFeature } from '../versions/capabilities.ts';
 import { withoutDeliveryCounts, withoutHeaders } from './added-headers.ts';
 import { amqp10Losses, convertsAmqp10 } from './amqp10.ts';
-import { countQueue } from './count-queue.ts';
+import { countQueue, describeWithheld } from './count-queue.ts';
 import { DumpFile } from './dump-file.ts';
 import { findQueue } from './find-queue.ts';
 import { LowMemory, MemoryGuard } from './memory-guard.ts';
+import type { MessageFilter } from './message-filter.ts';
 import { formatLine, type Origin } from './message-line.ts';
 import { openAmqp } from './open.ts';
 import { type Chunk, QueueReader, readStream } from './read-queue.ts';
 import { ReloadCheck } from './reload-check.ts';
+import { progressNotes, type ReadContext, Search } from './search.ts';
 import type { AmqpSession, Delivery } from './session.ts';
 import { withProgress } from './with-progress.ts';
 
@@ -27,20 +25,16 @@ export interface DumpRequest {
   readonly file: string | undefined;
   /** Needs a file. */
   readonly removes: boolean;
+  /** With a filter, it counts the matches. */
   readonly limit: number | undefined;
+  readonly filter?: MessageFilter | undefined;
+  /** For a dry run, whose caller discards the lines. */
+  readonly onlyCounts?: boolean;
   readonly offset: number | undefined;
   readonly allowsInexact: boolean;
   /** Omits remarks, but no warnings. */
   readonly isQuiet: boolean;
   readonly amqpUrl: string | undefined;
-}
-
-export interface DumpContext {
-  readonly cluster: Cluster;
-  readonly signal: AbortSignal;
-  readonly interactive: boolean;
-  note(line: string): void;
-  confirm(question: string): Promise<boolean>;
 }
 
 const maxUnwritten = 16 * 2 ** 20;
@@ -52,7 +46,7 @@ export class Dump {
   removed = 0;
   inexact = 0;
   readonly #request: DumpRequest;
-  readonly #context: DumpContext;
+  readonly #context: ReadContext;
   #type = '';
   #deliveryLimit: DeliveryLimit | undefined;
   /** Messages that the next counted return takes past the delivery limit. */
@@ -60,14 +54,14 @@ export class Dump {
   /** What the queue did not deliver to a dump that was meant to have all. */
   #rest: string | undefined;
 
-  constructor(request: DumpRequest, context: DumpContext) {
+  constructor(request: DumpRequest, context: ReadContext) {
     this.#request = request;
     this.#context = context;
   }
 
   /** Yields the lines unless they go to a file. The hint of an error says where the messages are. */
   async *run(): AsyncGenerator<Uint8Array, void> {
-    const { vhost, queue, file: path, amqpUrl: url } = this.#request;
+    const { vhost, queue, file: path, amqpUrl: url, filter } = this.#request;
     const { cluster, signal, note } = this.#context;
     const definition = await findQueue(cluster, vhost, queue);
     this.#type = definition.type;
@@ -93,14 +87,21 @@ export class Dump {
         warn: note,
       });
       const reader = new QueueReader(session, queue, signal, guard);
+      const search =
+        filter && this.#type !== 'stream'
+          ? new Search(session, { ...this.#request, filter }, this.#context)
+          : undefined;
       let isClosed: boolean;
       try {
-        yield* this.#copy(await this.#chunks(session, reader, definition, guard), reader, check, file);
+        const chunks = search?.read(definition, guard) ?? (await this.#chunks(session, reader, definition, guard));
+        yield* this.#copy(chunks, search ?? reader, check, file);
+        this.#rest ??= search?.unseen;
+        if (search && !this.#request.isQuiet) note(search.summary);
       } finally {
         // If these fail, the broker returns the messages itself, and the close reports the failure.
         if (this.removed > 0 && this.#type === 'classic') await session.flushAcks(queue).catch(() => undefined);
         await reader.giveBack().catch(() => undefined);
-        isClosed = await session.close();
+        isClosed = await (search ?? session).close();
         if (this.#atLimit > 0 && this.#deliveryLimit?.countsNacks)
           note(
             `Warning: this dump took ${counted(this.#atLimit, 'message')} past the delivery limit. The queue drops or dead-letters them.`,
@@ -109,7 +110,8 @@ export class Dump {
       if (!isClosed) throw session.failure ?? new Unavailable('the broker did not confirm the end of the dump');
       isComplete = true;
     } catch (error) {
-      if (error instanceof LowMemory) Object.assign(error, { hint: memoryAdvice(Math.floor(this.written / 2)) });
+      if (error instanceof LowMemory && !filter)
+        Object.assign(error, { hint: memoryAdvice(Math.floor(this.written / 2)) });
       throw withProgress(error, signal, this.#whereabouts(), { written: this.written, removed: this.removed });
     } finally {
       await file?.close({ keepsEmpty: isComplete });
@@ -119,7 +121,9 @@ export class Dump {
       throw withProgress(
         new CheckFailed(this.#rest),
         signal,
-        `${path ?? 'The output'} has ${counted(this.written, 'ready message')}${this.removed > 0 ? ': keep it' : ''}. Dump the queue again when the others are ready.`,
+        this.#request.onlyCounts
+          ? this.#whereabouts()
+          : `${path ?? 'The output'} has ${counted(this.written, 'ready message')}${this.removed > 0 ? ': keep it' : ''}. Dump the queue again when the others are ready.`,
         { written: this.written, removed: this.removed },
       );
   }
@@ -135,11 +139,13 @@ export class Dump {
   }
 
   async #chunks(session: AmqpSession, reader: QueueReader, definition: Queue, guard: MemoryGuard) {
-    const { vhost, queue, offset: from, limit = Number.POSITIVE_INFINITY } = this.#request;
+    const { vhost, queue, offset: from, limit = Number.POSITIVE_INFINITY, filter } = this.#request;
     const { cluster, signal } = this.#context;
+    if (filter) return this.#searchStream(session, filter);
     if (this.#type === 'stream') return readStream(session, queue, { from, limit, signal });
     // This comes first, so that a message that becomes due meanwhile is counted as ready.
-    const withheld = await this.#describeWithheld();
+    const withheld =
+      this.#type === 'quorum' ? await describeWithheld(cluster, vhost, queue, signal, 'dump') : undefined;
     const { ready, consumers } = await countQueue(session, cluster, vhost, { ...definition, name: queue });
     if (hasSingleConsumer(definition) && consumers > 0 && this.#type === 'quorum')
       throw new CheckFailed(`quorum queue "${queue}" delivers only to its single active consumer`, {
@@ -163,19 +169,26 @@ export class Dump {
     return reader.read(count, { polls });
   }
 
-  /** Says what the dump will lack because the queue does not deliver it. */
-  async #describeWithheld(): Promise<string | undefined> {
-    if (this.#type !== 'quorum') return undefined;
-    const { vhost, queue } = this.#request;
-    const { cluster, signal } = this.#context;
-    const counts = await getQueueCounts(cluster.api, vhost, queue);
-    if (counts.messages === undefined && hasFeature((await cluster.version()).rabbitmq, 'quorum_delayed_messages'))
-      return `queue "${queue}" does not report its messages, so the dump may lack delayed ones`;
-    const [withheld] = await findWithheld(cluster.api, vhost, [counts], (ms) => systemClock.sleep(ms, signal));
-    return withheld && `the dump lacks what queue "${queue}" does not deliver now: ${withheldText(withheld)}`;
+  /** Reading a stream holds nothing, so its search is a plain dump of the matches. */
+  async *#searchStream(session: AmqpSession, filter: MessageFilter): AsyncGenerator<Chunk, void> {
+    const { queue, offset: from, limit = Number.POSITIVE_INFINITY, isQuiet } = this.#request;
+    const { signal, note } = this.#context;
+    const showProgress = progressNotes(isQuiet ? undefined : note);
+    let searched = 0;
+    for await (const { deliveries } of readStream(session, queue, { from, limit: Number.POSITIVE_INFINITY, signal })) {
+      yield { deliveries: deliveries.filter(filter).slice(0, limit - this.written), endsBatch: true };
+      if (this.written === limit) return;
+      searched += deliveries.length;
+      showProgress(searched, this.written);
+    }
   }
 
-  async *#copy(chunks: AsyncIterable<Chunk>, reader: QueueReader, check: ReloadCheck, file: DumpFile | undefined) {
+  async *#copy(
+    chunks: AsyncIterable<Chunk>,
+    reader: { remove(): void },
+    check: ReloadCheck,
+    file: DumpFile | undefined,
+  ) {
     let [lines, length] = [[] as string[], 0];
     for await (const { deliveries, endsBatch } of chunks) {
       for (const delivery of deliveries) {
@@ -219,6 +232,8 @@ export class Dump {
 
   #whereabouts(): string {
     const { file = 'The output' } = this.#request;
+    if (this.#request.onlyCounts)
+      return `The dry run found ${counted(this.written, 'message')}, and there may be more.`;
     if (this.written === 0) return 'No message was written or removed.';
     const has = `${file} has ${counted(this.written, 'message')}`;
     if (this.removed === 0) return `${has}. None was removed.`;

@@ -210,7 +210,7 @@ export async function* readStream(
   }
 }
 
-const prefetchFor = (messageBytes: number | undefined): number =>
+export const prefetchFor = (messageBytes: number | undefined): number =>
   messageBytes === undefined ? probeSize : Math.min(batchSize, Math.ceil(chunkBytes / messageBytes));
 
 const offsetOf = ({ properties }: Delivery): number => Number(properties.headers?.['x-stream-offset']);

@@ -238,6 +238,12 @@ export class AmqpSession {
     this.#channel.nack(withTag(tag), andEarlier, true);
   }
 
+  /** Removes the message from its queue, which dead-letters it. */
+  reject(tag: number): void {
+    if (this.failure) throw this.failure;
+    this.#channel.reject(withTag(tag), false);
+  }
+
   /**
    * Publishes as mandatory, to the message's `exchange` and `routingKey`. It ignores `inexact`, so check that first. The
    * promise never rejects. Throws DataError at once, with nothing sent, if a property is invalid.

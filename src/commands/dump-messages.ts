@@ -1,12 +1,13 @@
 import type { Dump } from '../amqp/dump.ts';
+import { type MessageFilter, messageFilter } from '../amqp/message-filter.ts';
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
 import { flag, integer, option, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.ts';
-import { amqpUrl } from '../cli/flags/queues.ts';
+import { amqpUrl, messageConditions, searchHelp } from '../cli/flags/queues.ts';
 import { allowMessageLoss } from '../cli/flags/scripts.ts';
 import { UsageError } from '../errors.ts';
 import { counted } from '../format/prose.ts';
-import { type Result, value } from '../format/result.ts';
+import { nothing, type Result, value } from '../format/result.ts';
 import type { dumped } from '../output/answers/queues.ts';
 import { asReport, reportResult } from '../output/report.ts';
 import type { Loss } from '../queues/loss.ts';
@@ -15,7 +16,8 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Writes the messages of a queue or stream to a file or stdout, one JSON object per line';
   static override description =
-    'Without --remove, consumers get none of the dumped messages until the command ends. The messages then return marked as redelivered, which before 4.3 counts against the delivery limit of a quorum queue. The command refuses if a message would pass that limit, or if it cannot ask the node tool about that. With --remove, the file is their only copy, and `load-messages` publishes them again. A dump lacks the messages that consumers hold and those that are delayed. It then exits with 69, unless it has reached --limit. `describe-queue` shows how many there are.';
+    'Without --remove, consumers get none of the dumped messages until the command ends. The messages then return marked as redelivered, which before 4.3 counts against the delivery limit of a quorum queue. The command refuses if a message would pass that limit, or if it cannot ask the node tool about that. With --remove, the file is their only copy, and `load-messages` publishes them again. A dump lacks the messages that consumers hold and those that are delayed. It then exits with 69, unless it has reached --limit. `describe-queue` shows how many there are.' +
+    `\n\n${searchHelp}`;
   static override needs: Needs = {
     via: 'cluster',
     tag: 'management',
@@ -25,12 +27,14 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   static override risky = true;
   static override takesRetry = false;
   static override stopsGracefully = true;
+  static override searches = true as const;
   static override readonly formatter = 'string';
   static override args = { queue: text('name of the queue') };
   static override flags = {
     vhost,
     file: option('new file to write; if omitted, stdout'),
     remove: flag('remove each message from the queue once it is on disk; needs --file'),
+    filter: messageConditions,
     limit: parsedOption('maximum number of messages', parsePositiveInteger),
     offset: integer('for a stream: the offset to start at; by default, the first', undefined),
     'allow-inexact': flag('with --remove: also remove messages that load-messages cannot publish exactly'),
@@ -40,10 +44,12 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   static override examples = [
     'rabbitctl dump-messages orders.dlq -p shop --remove --file dead.ndjson',
     "rabbitctl dump-messages orders.dlq -p shop --limit 100 | jq '.properties.headers'",
+    'rabbitctl dump-messages orders.dlq --filter headers.tenant=acme --filter reason=expired --dry-run',
   ];
 
   override validate(): void {
-    const { remove, offset = 0, output } = this.flags;
+    const { remove, offset = 0, output, filter } = this.flags;
+    messageFilter(filter);
     if (offset < 0 || !Number.isSafeInteger(offset)) throw new UsageError('--offset must be from 0 to 2^53 - 1');
     if (this.#file !== undefined) return;
     if (remove)
@@ -59,7 +65,14 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   override async sideEffects(): Promise<readonly Loss[]> {
     const { vhost, limit, remove: removes, 'allow-inexact': allowsInexact } = this.flags;
     const { dumpLosses } = await import('../amqp/dump-losses.ts');
-    return dumpLosses(this.cluster, { vhost, queue: this.args.queue, removes, limit, allowsInexact });
+    return dumpLosses(this.cluster, {
+      vhost,
+      queue: this.args.queue,
+      removes,
+      limit,
+      allowsInexact,
+      filter: this.#filter,
+    });
   }
 
   async run(): Promise<Result> {
@@ -69,13 +82,26 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     const options = { removes: flags.remove, allowsInexact: flags['allow-inexact'], amqpUrl: flags['amqp-url'] };
     const isQuiet = flags.quiet || flags.silent || outputFormat !== 'text';
     const { Dump } = await import('../amqp/dump.ts');
-    const dump = new Dump({ vhost, queue, file, limit, offset, isQuiet, ...options }, this.context);
+    const request = { vhost, queue, file, limit, offset, isQuiet, filter: this.#filter, ...options };
+    if (flags['dry-run'])
+      return this.#count(new Dump({ ...request, file: undefined, removes: false, onlyCounts: true }, this.context));
+    const dump = new Dump(request, this.context);
     if (file === undefined) return { kind: 'bytes', chunks: this.#toStdout(dump) };
     // With a file, it yields nothing.
     await dump.run().next();
     const { written, removed, inexact } = dump;
     if (outputFormat === 'text') return value(this.#summary(dump));
     return reportResult<typeof dumped>(asReport({ vhost, queue, file, written, removed, inexact }));
+  }
+
+  async #count(dump: Dump): Promise<Result> {
+    for await (const _ of dump.run());
+    this.context.note(`The command would ${this.flags.remove ? 'move' : 'copy'} ${counted(dump.written, 'message')}.`);
+    return nothing;
+  }
+
+  get #filter(): MessageFilter | undefined {
+    return this.flags.filter.length === 0 ? undefined : messageFilter(this.flags.filter);
   }
 
   get #file(): string | undefined {

@@ -2,7 +2,7 @@ import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
 import { naming, vhost, withAction, words } from '../cli/flags/input.ts';
 import { overrideFlags } from '../cli/flags/operations.ts';
-import { amqpUrl } from '../cli/flags/queues.ts';
+import { amqpUrl, messageConditions, searchHelp } from '../cli/flags/queues.ts';
 import { rollingFlags } from '../cli/flags/rolling.ts';
 import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
@@ -18,14 +18,15 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Moves messages to another queue, or returns dead letters to their queues';
   static override description =
-    'A message leaves its queue only after the target has confirmed it, so a fault can duplicate messages. Clients stay connected, and the consumers of the target get the messages at once. `abort` does not move them back. `plan` counts the messages and moves none.';
+    'A message leaves its queue only after the target has confirmed it, so a fault can duplicate messages. Clients stay connected, and the consumers of the target get the messages at once. `abort` does not move them back. `plan` counts the messages and moves none.' +
+    `\n\n${searchHelp} The plan searches once, and the run again.`;
   static override needs: Needs = {
     via: 'cluster',
     tag: 'policymaker',
     lines: [
       httpTo('one node', 'policymaker'),
-      'with --to: the plugin rabbitmq_shovel, and from 4.3.8 and 4.4.1 the tag administrator',
-      'with --to-origin: AMQP to one node',
+      'with --to and no --filter: the plugin rabbitmq_shovel, and from 4.3.8 and 4.4.1 the tag administrator',
+      'with --to-origin or --filter: AMQP to one node',
     ],
   };
   static override risky = true;
@@ -41,6 +42,7 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override flags = {
     vhost: { ...vhost, selectsRun: true },
     ...moveFlags,
+    filter: messageConditions,
     'amqp-url': amqpUrl,
     limit,
     progress: rollingFlags.progress,
@@ -54,6 +56,7 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
     ...overrideFlags(moveMessagesSpec),
   };
   static override stopsGracefully = true;
+  static override searches = true as const;
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
@@ -63,6 +66,8 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
     'rabbitctl move-messages orders.dlq --to orders --limit 10',
     '# Count the dead letters by the queue that they came from',
     'rabbitctl move-messages plan orders.dlq --to-origin',
+    '# Retry only the expired messages of one tenant',
+    'rabbitctl move-messages orders.dlq --to-origin --filter headers.tenant=acme --filter reason=expired',
   ];
 
   override validate(): void {

@@ -6,16 +6,22 @@ import { type Hook, hookJson } from './shared.ts';
 
 // The options of the operations on queues and virtual hosts.
 
+/** Commands that start no run have --filter too, so `src/cli/flags/` declares it. */
+type SharedMoveFlags = { readonly filter?: readonly string[] | undefined; readonly [other: string]: unknown };
+
 export const moveMessagesOptions = {
   /** `to` is absent with --to-origin. */
   move: combined({
     flags: {
       to: anyText('the target queue, which must exist'),
       'to-origin': onOff('return each message to the queue in which it died or failed; needs AMQP'),
-      limit: limit('move at most this many messages from the head of the queue'),
+      limit: limit('move at most this many messages from the head of the queue; with --filter, this many matches'),
     },
-    store: ({ vhost = '/', to, limit }, [source = '']) => ({ vhost, source, ...definedFields({ to, limit }) }),
-    json: { vhost: 'text', source: 'text', to: 'text', limit: 'integer' },
+    store: ({ vhost = '/', to, limit, ...shared }, [source = '']) => {
+      const { filter }: SharedMoveFlags = shared;
+      return { vhost, source, ...definedFields({ to, limit, filter: filter?.length ? filter : undefined }) };
+    },
+    json: { vhost: 'text', source: 'text', to: 'text', limit: 'integer', filter: 'texts' },
   }),
 };
 

@@ -306,6 +306,8 @@ export const features = {
   // The queues have that default, or get it with the next upgrade.
   meets_default_delivery_limit: { since: '3.13.0' },
   requeue_counts_as_delivery: { until: '4.3.0' },
+  // rabbit_fifo: with a delivery limit, the messages of one nack pass through a map, which is sorted only up to 32 keys.
+  quorum_shuffles_large_nacks: { until: '4.0.0' },
   // rabbit_amqp091_shovel returns them with basic.reject, which always counts as a delivery.
   shovels_reject_refused_messages: { since: '4.3.7' },
 

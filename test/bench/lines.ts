@@ -204,6 +204,11 @@ function messageLines(): Line[] {
   return [
     own('load-messages 10000.ndjson -p shop --to q', client('publish', 10_000), { before: `${empty}; ${file}` }),
     own('dump-messages q -p shop --remove --file out', client('consume', 10_000), { before: filled(10_000) }),
+    own('get_messages q -p shop --filter headers.tenant=b', client('consume', 100_000), { before: filled(100_000) }),
+    own('move-messages q --to moved -p shop --filter headers.tenant=a --yes', relay, {
+      before: filled(201),
+      isRun: true,
+    }),
     own('move-messages q --to moved -p shop --yes', relay, { before: filled(201), isRun: true }),
   ];
 }

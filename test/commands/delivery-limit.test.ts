@@ -31,7 +31,7 @@ async function look(command: CommandClass, given: Given & { readonly spent?: num
   const queues = [{ name: 'q', vhost: '/', type: 'quorum', state: 'running', messages: 9 }];
   const api = fakeApi({ ...administrator, 'GET queues/%2F': queues, ...quorum(), ...answers }, seen);
   const cluster = { api, answering: async () => node, version: async () => ({ rabbitmq }) };
-  const all = { vhost: '/', count: 5, 'ack-mode': 'ack_requeue_true', ...flags };
+  const all = { vhost: '/', count: 5, filter: [], 'ack-mode': 'ack_requeue_true', ...flags };
   const instance = instanceOf(command, { args: { queue: 'q' }, flags: all, cluster, note: () => {} });
   const effects = (await instance.sideEffects?.())?.map(({ effect }) => effect).join();
   return { instance, effects, seen };
@@ -120,3 +120,14 @@ it('advises a dump if the broker refuses the count of a fetch', async () => {
   const { error } = await get({ 'POST queues/%2F/q/get': refusal }, { count: 1100 }, '4.4.2');
   expect(error).toMatchObject({ hint: expect.stringContaining('dump-messages') });
 });
+
+it.each([getMessages, dumpMessages])(
+  'a search may requeue any message, even if it removes its matches',
+  async (command) => {
+    const flags = { filter: ['body~a'], 'ack-mode': 'ack_requeue_false', remove: true, 'allow-inexact': true };
+    expect((await look(command, { flags, spent: 7 })).effects).toContain('dead-letters 7 messages');
+    expect((await look(command, { flags })).effects).toContain('only the node tool can tell');
+    expect((await look(command, { flags, spent: 0 })).effects).toBe('');
+    expect((await look(command, { flags, rabbitmq: '4.3.6' })).effects).toBe('');
+  },
+);

@@ -119,7 +119,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
   const node = withTool({ name: 'rabbit@mq1', api, address: api, version, host: { name: 'mq1', run } });
   const context = {
     args: given.args ?? {},
-    flags: { vhost: command.flags.vhost?.narrows ? undefined : '/', ...given.flags },
+    flags: { filter: [], vhost: command.flags.vhost?.narrows ? undefined : '/', ...given.flags },
     settings: {
       apiOnly: { value: given.apiOnly ?? false },
       timeout: { value: undefined },

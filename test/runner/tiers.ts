@@ -75,6 +75,7 @@ export const sweepFiles = [
   'hosts/lost-majority.test.ts',
   'hosts/many-nodes.test.ts',
   'hosts/message-files-faults.test.ts',
+  'hosts/message-filter.test.ts',
   'hosts/message-leases.test.ts',
   'hosts/migrate-queues-mirrored.test.ts',
   'hosts/migrate-queues-scale.test.ts',

@@ -225,7 +225,7 @@ export const runChecks = {
   'move-messages': {
     permissions: 'Blocks if the user lacks permissions in the virtual host, or may not declare the shovel.',
     alarms: 'Blocks if a node has a memory or disk alarm.',
-    plugins: 'Blocks --to if a node lacks the shovel plugin.',
+    plugins: 'Blocks --to without --filter if a node lacks the shovel plugin.',
     queues:
       'Blocks if a queue is missing, down, exclusive or a stream, or if its type, durability or consumers make the move unsafe.',
     room: "Blocks if the messages exceed a target's max-length, or may exceed its max-length-bytes.",
@@ -234,8 +234,9 @@ export const runChecks = {
     mirrors:
       'Blocks if the source is a quorum queue and a target is mirrored, because a partition could then lose a batch.',
     'delivery-limit': "Blocks if reading or returning the messages could use up the source's delivery limit.",
-    'message-size': 'Blocks --to if the source could hold a message that is so large that a shovel would drop it.',
-    memory: 'Blocks --to-origin if holding the messages could raise the memory alarm.',
+    'message-size':
+      'Blocks --to without --filter if the source could hold a message that is so large that a shovel would drop it.',
+    memory: 'Blocks --to-origin and --filter if holding the messages could raise the memory alarm.',
     protocols: 'Blocks if the messages may have come over AMQP 1.0, and so would lose properties.',
     'left-behind': 'Warns about messages that are not ready, such as delayed ones, and that therefore stay.',
     retries: 'Warns about users who could not retry a moved message.',

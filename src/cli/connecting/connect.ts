@@ -16,7 +16,7 @@ import type { ParsedInput } from '../parsing/parse.ts';
 import type { CliProcess } from '../process/process.ts';
 import { invokedTool } from '../process/program.ts';
 import type { Terminal } from '../process/terminal.ts';
-import { onlyReads } from './interruption.ts';
+import { isSearch, onlyReads } from './interruption.ts';
 import { createRetry } from './retry.ts';
 import { watchRules } from './watch-rules.ts';
 
@@ -54,7 +54,10 @@ export async function connect(
   const firstLine = flags['password-stdin'] ? terminal.nextLine() : undefined;
   const context = {
     env: proc.env,
-    signal: command.stopsGracefully && !onlyReads({ command, input }) ? delayAbort(proc.signal, 30_000) : proc.signal,
+    signal:
+      (command.stopsGracefully && !onlyReads({ command, input })) || isSearch({ command, input })
+        ? delayAbort(proc.signal, 30_000)
+        : proc.signal,
     warn: (line: string) => terminal.note(line),
     watch: watchRules(command, input, settings, terminal.interactive, reportGap),
     readFirstLine: async () => (await firstLine) ?? '',

@@ -10,9 +10,15 @@ const grace = 1000;
 /** With these options, the plan of an operation starts a trial on the nodes, or holds or moves messages. */
 const activePlans = ['trial', 'put', 'to-origin', 'measure'];
 
+/** A search must requeue its messages before it ends, even in a plan or a dry run. */
+export const isSearch = ({ command, input }: Pick<Invocation, 'command' | 'input'>): boolean =>
+  command.searches === true && [input.flags.filter ?? []].flat().length > 0;
+
 /** An operation pauses in a known state instead. */
-export function onlyReads({ command, input: { args, flags } }: Pick<Invocation, 'command' | 'input'>): boolean {
+export function onlyReads({ command, input }: Pick<Invocation, 'command' | 'input'>): boolean {
+  const { args, flags } = input;
   const isGiven = (option: string) => Boolean((flags as Record<string, unknown>)[option]);
+  if (isSearch({ command, input })) return false;
   if (typeof command.onlyReads === 'object') return !isGiven(command.onlyReads.unless);
   if (command.stopsGracefully) {
     const [name = ''] = Object.entries(command.args).find(([, { takesAction }]) => takesAction) ?? [];

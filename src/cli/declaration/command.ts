@@ -84,6 +84,8 @@ export interface CommandSpec {
   readonly waits: boolean | { readonly with: string };
   /** Keeps connections open for 30 seconds after Ctrl-C, SIGTERM or SIGHUP, for a graceful stop. */
   readonly stopsGracefully: boolean;
+  /** With --filter it holds the messages of a queue: it then stops gracefully, and `run` handles --dry-run. */
+  readonly searches?: true;
   /** Treats a closed terminal as Ctrl-C, and still writes its files. */
   readonly outlivesTerminal: boolean;
   /** May change the user that rabbitctl logs in as; stderr then says how to log in from now on. */

@@ -6,7 +6,7 @@ import { CliError, NotOverHttp, TimedOut, Unavailable } from '../../errors.ts';
 import { outlet } from '../../format/outlet.ts';
 import type { Result } from '../../format/result.ts';
 import { visible } from '../../format/visible.ts';
-import { abandonAfterSignal, onlyReads, watchdogDelay } from '../connecting/interruption.ts';
+import { abandonAfterSignal, isSearch, onlyReads, watchdogDelay } from '../connecting/interruption.ts';
 import type { Invocation } from '../connecting/invocation.ts';
 import type { Banner, CommandInstance } from '../declaration/command.ts';
 import { narrowsVhost, takesSecret, usesPattern } from '../declaration/command-syntax.ts';
@@ -69,7 +69,7 @@ export class Run {
   async #work(): Promise<number> {
     const { command, input, cluster, terminal, gaps } = this.#invocation;
     if (input.defaultVhost !== undefined && !this.#instance(undefined).banner) this.#noteDefaultVhost(undefined);
-    const showsDryRun = command.showsDryRun || usesPattern(command, input.flags);
+    const showsDryRun = command.showsDryRun || usesPattern(command, input.flags) || isSearch(this.#invocation);
     if (input.flags['dry-run'] && !showsDryRun) return await this.#dryRun();
     if (onManyNodes(command, input.flags)) return await gaps.failAfter(() => this.#onManyNodes());
     const run = () => gaps.failAfter(() => this.#attempt());

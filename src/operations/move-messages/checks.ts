@@ -20,6 +20,7 @@ import { findWithheld, withheldText } from '../../queues/withheld-messages.ts';
 import { amqp10Blockers } from '../../runs/steps/moved-messages.ts';
 import { commandToType, lines } from '../../text/advice.ts';
 import { nearest } from '../../text/nearest.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
 import type { MoveOptions, PlannedMove } from './options.ts';
 
 export interface Planned {
@@ -63,6 +64,21 @@ export function checkQueue(queue: QueueFacts): readonly RunFinding[] {
   return queue.counts ? [] : [blocker(`queue ${queue.name} does not answer`, `Check: ${commandToType('health')}`)];
 }
 
+/** Blocks if the queue of --to could lose what the source would keep. */
+export function checkTarget(source: QueueFacts, target: QueueFacts, mayLoseBinding: boolean): readonly RunFinding[] {
+  return [
+    source.definition.durable &&
+      !target.definition.durable &&
+      blocker(`queue ${target.name} is not durable, so a restart of its node would lose messages of ${source.name}`),
+    mayLoseBinding &&
+      target.type === 'classic' &&
+      blocker(
+        `before RabbitMQ 3.12, a cluster can confirm and drop messages for classic queue ${target.name} while its node is down`,
+        'Choose a quorum queue as the target, or upgrade.',
+      ),
+  ].flatMap((found) => found || []);
+}
+
 /** Warns of the messages that the source does not deliver now. They stay in it. */
 export async function checkWithheld(
   api: ManagementApi,
@@ -95,6 +111,24 @@ export function checkLifetime({ name, messageTtl, expires, deadLetters }: QueueF
     Number.isFinite(expires) &&
       `queue ${name} is deleted with its messages when it has had no consumer for ${duration(expires / 1000)}`,
   ].flatMap((problem) => (problem ? [{ level: 'warning', problem }] : []));
+}
+
+/** Before 4.0, the broker reads the x-death header of a published message, and drops a message that runs in a cycle. */
+export function checkCycle(options: RunOptions, target: QueueFacts, version: string): readonly RunFinding[] {
+  if (
+    hasFeature(version, 'ignores_published_x_death') ||
+    target.deadLetters.exchange === undefined ||
+    !Number.isFinite(target.messageTtl)
+  )
+    return [];
+  const problem = `queue ${target.name} dead-letters its messages when they expire. RabbitMQ ${version} drops those that would return to a queue in which they have died, unless a consumer rejected them there`;
+  return [
+    riskOfLoss(
+      options,
+      problem,
+      'Move the messages straight to the queue that should finally get them, or use --to-origin.',
+    ),
+  ];
 }
 
 /**
@@ -144,8 +178,8 @@ export function checkRoom(
   return [{ level: 'warning', problem }];
 }
 
-function partAdvice({ vhost, source, to }: MoveOptions, room: number): string | undefined {
-  const part = commandToType('move-messages', ['run', source], { vhost, to, limit: String(room) });
+function partAdvice({ vhost, source, to, filter }: MoveOptions, room: number): string | undefined {
+  const part = commandToType('move-messages', ['run', source], { vhost, to, filter, limit: String(room) });
   return to === undefined ? undefined : `To move what fits: ${part}`;
 }
 

@@ -1,7 +1,9 @@
 import { convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.ts';
 import { countQueue } from '../../amqp/count-queue.ts';
+import { HeldMessages } from '../../amqp/held-messages.ts';
 import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.ts';
-import type { Delivery } from '../../amqp/session.ts';
+import { describeTaken, progressNotes, searchInParts } from '../../amqp/search.ts';
+import type { AmqpSession, Delivery } from '../../amqp/session.ts';
 import { fitsDefaultExchange } from '../../amqp/way-in.ts';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
@@ -9,12 +11,20 @@ import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
 import { commandToType } from '../../text/advice.ts';
 import { allowsLoss, blocker } from './checks.ts';
-import { connect, HeldMessages } from './held-messages.ts';
 import { moveOptionsOf } from './move-run.ts';
 import { type OriginFacts, originOf } from './origins.ts';
 
 /** The bytes that a plan advises to hold if the broker's free memory is unknown. */
 const modestBytes = 100 * 2 ** 20;
+
+interface Counted {
+  readonly tally?: Tally;
+  readonly memory: readonly RunFinding[];
+  readonly keepsOrder?: boolean;
+  /** With --filter: what other clients keep from the search, and how many messages are on their last delivery. */
+  readonly taken?: string | undefined;
+  readonly atLimit?: number;
+}
 
 /**
  * Reads the source up to the limit, which counts only the messages that can return, and gives all back. There is no
@@ -26,10 +36,12 @@ export async function countOrigins(
   source: QueueFacts,
   facts: OriginFacts,
   signal: AbortSignal,
-): Promise<{ readonly tally?: Tally; readonly memory: readonly RunFinding[]; readonly keepsOrder?: boolean }> {
-  const { vhost, limit = Number.POSITIVE_INFINITY } = moveOptionsOf(options);
+  note?: (line: string) => void,
+): Promise<Counted> {
+  const { vhost, filter, limit = Number.POSITIVE_INFINITY } = moveOptionsOf(options);
   const queue = { name: source.name, type: source.type };
   const refusal = (problem: string, fitting: number) => {
+    if (filter) return { memory: [blocker(problem, searchInParts(vhost, source.name, fitting))] };
     const part = commandToType('move-messages', ['run', source.name], {
       vhost,
       'to-origin': true,
@@ -45,25 +57,38 @@ export async function countOrigins(
   };
   const guard = await MemoryGuard.open(cluster.api, vhost, queue);
   const session = await connect(cluster, vhost);
-  const held = new HeldMessages(session, source, guard, signal);
+  const held = new HeldMessages(session, source, guard, signal, facts.version);
   const tally = new Tally(facts);
   try {
+    const taken = filter && (await describeTaken(session, cluster, vhost, source));
     const { ready } = await countQueue(session, cluster, vhost, queue);
-    const risk = await guard.risk(Math.min(ready, limit));
-    if (risk?.fitting !== undefined) return refusal(risk.text, risk.fitting);
-    if (risk && guard.messageBytes !== undefined)
+    const risk = await guard.risk(filter ? ready : Math.min(ready, limit));
+    // A search may reach its limit early, and otherwise the guard stops it in time.
+    if (risk?.fitting !== undefined && !(filter && limit < ready)) return refusal(risk.text, risk.fitting);
+    if (risk && risk.fitting === undefined && guard.messageBytes !== undefined)
       return refusal(risk.text, Math.floor(modestBytes / guard.costOf(guard.messageBytes)));
+    const showProgress = progressNotes(note, ready);
     for await (const message of held.read(ready, () => ({ missing: limit - tally.found, skipped: tally.skipped }))) {
       tally.add(message);
       if (tally.found === limit) break;
+      if (tally.searched % 100 === 0) showProgress(tally.searched, tally.found);
     }
-    return { tally, memory: risk ? [notChecked(risk.text)] : [], keepsOrder: await held.secureOrder(facts.version) };
+    const keepsOrder = await held.secureOrder({ maySpendDeliveries: filter !== undefined });
+    const memory = risk && risk.fitting === undefined ? [notChecked(risk.text)] : [];
+    return { tally, memory, keepsOrder, taken, atLimit: held.atLimit };
   } catch (error) {
     if (!(error instanceof LowMemory)) throw error;
-    return refusal(error.message, Math.floor(tally.found / 2));
+    return refusal(error.message, Math.floor((filter ? tally.searched : tally.found) / 2));
   } finally {
     await held.giveBack();
   }
+}
+
+/** Opens a connection that the caller closes. Throws like `openAmqp`. */
+export async function connect(cluster: Cluster, vhost: string, signal?: AbortSignal): Promise<AmqpSession> {
+  const { openAmqp } = await import('../../amqp/open.ts');
+  // The run reports an alarm itself.
+  return openAmqp(cluster, { vhost, name: 'rabbitctl (move-messages)', url: cluster.amqpUrl, signal, warn: () => {} });
 }
 
 export interface Group {
@@ -91,7 +116,12 @@ export class Tally {
     this.#facts = facts;
   }
 
+  get searched(): number {
+    return this.found + this.skipped;
+  }
+
   add(message: Delivery): void {
+    if (this.#facts.matches?.(message) === false) return void this.skipped++;
     const origin = originOf(message, this.#facts);
     if ('cause' in origin) {
       this.#causes.set(origin.cause, (this.#causes.get(origin.cause) ?? 0) + 1);

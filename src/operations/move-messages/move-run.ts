@@ -40,6 +40,9 @@ export type CountedQueue = QueueFacts & { readonly counts: NonNullable<QueueFact
 /** The name of every shovel of a move starts like this. */
 export const movePrefix = 'rabbitctl-move.';
 
+/** A rabbitctl that does not know --filter would resume with all messages, so it must refuse this progress. */
+const filteredVersion = 2;
+
 /** The context of the state `move`: the stored progress, and waits that end after `timeout` seconds. */
 export class MoveRun {
   readonly api: ManagementApi;
@@ -101,7 +104,8 @@ export class MoveRun {
     await this.engine.lock.check();
     // As text, because brokers turn `{}` in a parameter into `[]`.
     const { run } = this.engine;
-    await putRecord(this.api, moveParameter, { version: storedVersion, run, progress: JSON.stringify(progress) });
+    const version = this.options.filter ? filteredVersion : storedVersion;
+    await putRecord(this.api, moveParameter, { version, run, progress: JSON.stringify(progress) });
     this.progress = progress;
   }
 
@@ -200,7 +204,7 @@ export async function readProgress(api: ManagementApi, run: string): Promise<Mov
   const stored = current.run === run ? current : asRecord((await readPausedMove(api, run))?.progress);
   if (stored.run !== run) return undefined;
   const hint = `Delete it, then abort the run: ${commandToType('clear_global_parameter', [moveParameter])}`;
-  const place = { origin: `global parameter ${moveParameter}`, hint };
+  const place = { origin: `global parameter ${moveParameter}`, hint, newest: filteredVersion };
   const { progress } = checkStored<{ progress: string }>(stored, { ...place, fields: { progress: 'string' } });
   return checkStored<MoveProgress>(progress, { ...place, fields: {} });
 }

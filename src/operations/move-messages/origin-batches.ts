@@ -1,19 +1,22 @@
-// --to-origin uses AMQP, because only a client can count by origin and leave a message in its place.
+// --to-origin and --filter use AMQP, because only a client can look at messages and leave a message in its place.
 import { withoutDeliveryCounts } from '../../amqp/added-headers.ts';
+import { disorderText, HeldMessages } from '../../amqp/held-messages.ts';
 import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.ts';
+import { describeTaken } from '../../amqp/search.ts';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.ts';
 import { WayIn } from '../../amqp/way-in.ts';
 import { CheckFailed, TimedOut } from '../../errors.ts';
 import { openEntrance } from '../../queues/rules/entrance.ts';
-import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
 import { withTimeLimit } from '../../runs/engine/wait-until.ts';
 import { bytesInFlight } from '../../runs/steps/shovels.ts';
+import { lines } from '../../text/advice.ts';
 import { alarmText } from './checks.ts';
-import { connect, HeldMessages } from './held-messages.ts';
+import { connect } from './count-origins.ts';
 import { checkHealth, type MoveRun } from './move-run.ts';
-import { type Origin, type OriginFacts, originOf, readOriginFacts } from './origins.ts';
+import { type Origin, type OriginFacts, originOf, readMoveQueues, readOriginFacts } from './origins.ts';
 import { Pace } from './pace.ts';
-import { disorderText } from './report.ts';
+import { checkSearchLimit } from './search-limit.ts';
 
 interface DeadLetter {
   readonly delivery: Delivery;
@@ -36,19 +39,26 @@ const batchSize = 1000;
  */
 export async function returnToOrigins(run: MoveRun): Promise<void> {
   const { cluster, signal } = run.engine;
-  const { vhost, source: name } = run.options;
+  const { vhost, source: name, filter } = run.options;
   if (run.progress.batch !== undefined) await run.recount(run.progress.batch.size);
   if (run.left === 0) return;
   const [source] = await run.queues(name, ...run.targets);
-  const facts = await readOriginFacts(cluster, run.options, await readQueueFacts(cluster, vhost));
+  const facts = await readOriginFacts(cluster, run.options, await readMoveQueues(cluster, run.options));
+  const [loss] = filter ? await checkSearchLimit(cluster, run.engine.plan.options, source, 1) : [];
+  if (loss?.level === 'blocker')
+    throw new CheckFailed(loss.problem, {
+      hint: lines(loss.advice, 'To accept the loss, resume with --allow-message-loss.'),
+    });
   const guard = await MemoryGuard.open(run.api, vhost, { name, type: source.type });
   const wayIn = new WayIn(run.api, vhost, (queue) => openEntrance(run.api, vhost, queue));
   const pace = new Pace(run);
   const reader = await connect(cluster, vhost, signal);
-  const held = new HeldMessages(reader, source, guard, signal);
+  const held = new HeldMessages(reader, source, guard, signal, facts.version);
   let writer: AmqpSession | undefined;
   try {
     writer = await connect(cluster, vhost, signal);
+    // After a fault, the broker may not have noticed yet that the earlier connection is gone.
+    const taken = filter && (await describeTaken(reader, cluster, vhost, source));
     const sessions = { reader, writer, held, wayIn };
     for await (const batch of readBatches(run, sessions, source, facts)) {
       for (const queue of new Set(batch.map(({ origin }) => origin.queue))) {
@@ -61,11 +71,14 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
       }
     }
     if (source.type === 'classic') await reader.flushAcks(name);
-    if (!(await held.secureOrder(facts.version))) run.engine.emit({ event: 'warning', message: disorderText(name) });
+    if (!(await held.secureOrder({ maySpendDeliveries: filter !== undefined })))
+      run.engine.emit({ event: 'warning', message: disorderText(name) });
+    if (taken && run.left > 0)
+      throw new CheckFailed(taken, { hint: 'Resume when the messages are ready again, or abort.' });
   } catch (cause) {
     if (!(cause instanceof LowMemory)) throw cause;
     throw new CheckFailed(cause.message, {
-      hint: 'The broker needs this memory for the messages that cannot be returned. Resume when more memory is free, or abort and move the messages with --to.',
+      hint: 'The broker needs this memory for the messages that stay. Resume when more memory is free, or abort and move all messages with --to.',
       cause,
     });
   } finally {
@@ -87,9 +100,10 @@ async function* readBatches(
   let skipped = 0;
   const wanted = () => ({ missing: Math.min(batchSize, run.left) - batch.length, skipped });
   for await (const delivery of held.read(count, wanted)) {
-    run.report();
-    const origin = originOf(delivery, facts);
-    if ('cause' in origin || !planned.has(origin.queue)) {
+    if (!facts.matches) run.report();
+    else if (skipped % 100 === 0) run.report(`${run.progressText()}; passed ${skipped} that stay`);
+    const origin = facts.matches?.(delivery) === false ? undefined : originOf(delivery, facts);
+    if (origin === undefined || 'cause' in origin || !planned.has(origin.queue)) {
       skipped++;
       continue;
     }

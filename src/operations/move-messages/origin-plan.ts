@@ -1,45 +1,63 @@
 import { amqp10Losses } from '../../amqp/amqp10.ts';
+import { disorderText } from '../../amqp/held-messages.ts';
+import { delayText } from '../../amqp/search.ts';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { counted } from '../../format/prose.ts';
 import { isLowLimit, raiseLimitAdvice } from '../../queues/rules/delivery-limit.ts';
-import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
 import { hasSingleConsumer } from '../../queues/single-consumer.ts';
 import { amqp10Lines, checkRetries, entranceLines } from '../../runs/steps/moved-messages.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import {
   blocker,
+  checkCycle,
   checkLifetime,
   checkMirrors,
   checkProtocols,
   checkQueue,
   checkRoom,
+  checkTarget,
   checkWithheld,
   missingQueue,
   type Planned,
   riskOfLoss,
 } from './checks.ts';
-import { countOrigins, type Group } from './count-origins.ts';
+import { countOrigins, type Group, type Tally } from './count-origins.ts';
 import { readLock } from './lock.ts';
 import { moveOptionsOf } from './move-run.ts';
-import { readOriginFacts } from './origins.ts';
-import { disorderText, stayingAdvice } from './report.ts';
+import type { MoveOptions } from './options.ts';
+import { readMoveQueues, readOriginFacts } from './origins.ts';
+import { stayingAdvice } from './report.ts';
+import { checkSearchLimit, spentFindings } from './search-limit.ts';
 
-/** Reads the dead letters without removing them, and counts them by origin and reason. Throws the errors of AMQP. */
+/** Reads the dead letters or the matches without removing them, and counts them by target. Throws the errors of AMQP. */
 export async function planOrigins(
   cluster: Cluster,
   options: RunOptions,
   signal = new AbortController().signal,
+  note?: (line: string) => void,
 ): Promise<Planned> {
   const wanted = moveOptionsOf(options);
-  const queues = await readQueueFacts(cluster, wanted.vhost);
+  const { vhost, to, filter } = wanted;
+  const queues = await readMoveQueues(cluster, wanted);
   const source = queues.get(wanted.source);
-  if (source === undefined)
-    return { verdicts: toVerdicts('queues', [await missingQueue(cluster.api, wanted.vhost, wanted.source)], '') };
+  const target = to === undefined ? undefined : queues.get(to);
+  if (source === undefined || (to !== undefined && target === undefined)) {
+    const name = source === undefined ? wanted.source : (to ?? '');
+    return { verdicts: toVerdicts('queues', [await missingQueue(cluster.api, vhost, name)], '') };
+  }
+  const { rabbitmq } = await cluster.version();
+  const deliveries = filter
+    ? await checkSearchLimit(cluster, options, source, 2)
+    : checkDeliveryLimit(options, source, rabbitmq);
+  // Unlike a shovel, this move notices a message that no binding routes.
+  const ofTarget = target ? [...checkQueue(target), ...checkTarget(source, target, false)] : [];
   const beforeReading = [
-    ...toVerdicts('queues', [...checkQueue(source), ...checkReadable(source)], ''),
-    ...toVerdicts('delivery-limit', checkDeliveryLimit(options, source, (await cluster.version()).rabbitmq), ''),
+    ...toVerdicts('queues', [...checkQueue(source), ...checkReadable(source, wanted), ...ofTarget], ''),
+    ...toVerdicts('expiry', target ? checkCycle(options, target, rabbitmq) : [], ''),
+    ...toVerdicts('delivery-limit', deliveries, ''),
   ];
   if (beforeReading.some(({ level }) => level === 'blocker')) return { verdicts: beforeReading };
 
@@ -47,7 +65,14 @@ export async function planOrigins(
   if ((await readLock(cluster)).held !== undefined) return { verdicts: beforeReading };
 
   const facts = await readOriginFacts(cluster, wanted, queues);
-  const { tally, memory, keepsOrder } = await countOrigins(cluster, options, source, facts, signal);
+  const { tally, memory, keepsOrder, taken, atLimit } = await countOrigins(
+    cluster,
+    options,
+    source,
+    facts,
+    signal,
+    note,
+  );
   if (tally === undefined) return { verdicts: [...beforeReading, ...toVerdicts('memory', memory, '')] };
   const { groups, staying } = tally;
   const entered = [...new Set(groups.filter(({ needsEntrance }) => needsEntrance).map(({ queue }) => queue))];
@@ -61,16 +86,22 @@ export async function planOrigins(
   return {
     move: {
       messages,
+      ...(filter && { searched: tally.searched }),
       staying,
-      targets: groups.map((group) => ({ queue: group.queue, reason: group.reason, messages: group.messages })),
+      targets: groups.map(({ queue, reason, messages }) => ({ queue, ...(reason && { reason }), messages })),
       ...(messages > 0 && { meanBytes: Math.ceil(total(groups, 'bytes') / messages) || 1 }),
     },
     details: [
-      `In vhost "${wanted.vhost}", ${counted(messages, 'message')} can return from ${source.name}${messages > 0 ? ':' : '.'}`,
-      ...groups.map((group) => line(group.messages, `to ${group.queue} (${group.reason})${expiryText(group)}`)),
+      ...(filter ? [searchText(wanted, tally)] : []),
+      filter
+        ? `${counted(messages, 'message')} can move${messages > 0 ? ':' : '.'}`
+        : `In vhost "${wanted.vhost}", ${counted(messages, 'message')} can return from ${source.name}${messages > 0 ? ':' : '.'}`,
+      ...groups.map((group) =>
+        line(group.messages, `to ${group.queue}${group.reason && ` (${group.reason})`}${expiryText(group)}`),
+      ),
       ...(staying.length > 0 ? [`These stay in ${source.name}:`] : []),
       ...staying.map((row) => line(row.messages, row.cause)),
-      ...(staying.length > 0
+      ...(staying.length > 0 && !filter
         ? [
             messages > 0
               ? stayingAdvice(wanted, 'QUEUE', 'After this run, to')
@@ -87,7 +118,13 @@ export async function planOrigins(
         '',
       ),
       ...beforeReading,
+      ...toVerdicts(
+        'delivery-limit',
+        filter && deliveries.length === 0 ? spentFindings(options, source, rabbitmq, atLimit) : [],
+        '',
+      ),
       ...toVerdicts('memory', memory, ''),
+      ...toVerdicts('left-behind', taken ? [{ level: 'warning', problem: taken }] : [], ''),
       ...toVerdicts('left-behind', await checkWithheld(cluster.api, wanted.vhost, source), ''),
       ...toVerdicts('order', keepsOrder ? [] : [{ level: 'warning', problem: disorderText(source.name) }], ''),
       ...toVerdicts('retries', await checkRetries(cluster.api, wanted.vhost, entered), ''),
@@ -105,7 +142,7 @@ export async function planOrigins(
       ...toVerdicts(
         'room',
         origins.flatMap(({ queue, ...needed }) => checkRoom(options, queue, needed)),
-        'every origin has room',
+        to === undefined ? 'every origin has room' : `queue ${to} has room`,
       ),
     ],
   };
@@ -113,6 +150,11 @@ export async function planOrigins(
 
 const total = (groups: readonly Group[], key: 'messages' | 'bytes'): number =>
   groups.reduce((sum, group) => sum + group[key], 0);
+
+function searchText({ vhost, source, filter = [] }: MoveOptions, { searched, found, staying }: Tally): string {
+  const matches = staying.reduce((sum, { messages }) => sum + messages, found);
+  return `In vhost "${vhost}", searched ${counted(searched, 'message')} of ${source}, and found ${matches} with ${filter.join(' and ')}. The others stay.`;
+}
 
 function expiryText({ reason, messages, waiting }: Group): string {
   if (waiting > 0) return `, where ${waiting < messages ? waiting : 'they'} wait for their original expiration`;
@@ -138,15 +180,19 @@ const checkDurable = (source: QueueFacts, { name, definition }: QueueFacts): rea
       ]
     : [];
 
-const checkReadable = ({ name, type, definition }: QueueFacts): readonly RunFinding[] =>
-  type === 'quorum' && hasSingleConsumer(definition)
-    ? [
-        blocker(
-          `quorum queue ${name} delivers only to its single active consumer, so rabbitctl cannot read where its messages came from`,
-          'Stop its consumers, and move its messages to a temporary queue with --to. Then use --to-origin on that queue.',
-        ),
-      ]
-    : [];
+function checkReadable(
+  { name, type, definition, delaysReturns }: QueueFacts,
+  { filter }: MoveOptions,
+): readonly RunFinding[] {
+  const [need, option] = filter ? ['search it', '--filter'] : ['read where its messages came from', '--to-origin'];
+  const advice = `move its messages to a temporary queue with --to. Then use ${option} on that queue.`;
+  if (type === 'quorum' && hasSingleConsumer(definition)) {
+    const problem = `quorum queue ${name} delivers only to its single active consumer, so rabbitctl cannot ${need}`;
+    return [blocker(problem, `Stop its consumers, and ${advice}`)];
+  }
+  // The run would not find the messages that its plan has counted.
+  return filter && delaysReturns ? [blocker(delayText(name), `First ${advice}`)] : [];
+}
 
 /** Runs before any message is read: repeated plans would otherwise drop the messages that they only count. */
 function checkDeliveryLimit(options: RunOptions, source: QueueFacts, version: string): readonly RunFinding[] {

@@ -2,11 +2,12 @@
 
 import { unescape as unescapeText } from 'node:querystring';
 import type { Headers, Message } from '../../amqp/message.ts';
+import { type MessageFilter, messageFilter } from '../../amqp/message-filter.ts';
 import { asRecord } from '../../api/shapes.ts';
 import { type CurrentUser, getCurrentUser } from '../../api/users.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { temporaryPrefix } from '../../cluster/stored-runs/migration-objects.ts';
-import type { QueuesByName } from '../../queues/rules/queue-facts.ts';
+import { type QueuesByName, readQueueFacts } from '../../queues/rules/queue-facts.ts';
 import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.ts';
 import { temporaryName } from '../../runs/migration/plan/record.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
@@ -15,7 +16,7 @@ import type { MoveOptions } from './options.ts';
 
 export interface Origin {
   readonly queue: string;
-  /** The reason of the death, or the framework that gave the message up. */
+  /** The reason of the death, or the framework that gave the message up. Empty with --to. */
   readonly reason: string;
   /** The exchange and the key that the message had in that queue, as far as its headers tell. */
   readonly exchange: string;
@@ -32,6 +33,9 @@ export interface Stay {
 
 export interface OriginFacts {
   readonly source: string;
+  /** With --filter: the target of every message, in place of its origin. */
+  readonly to?: string | undefined;
+  readonly matches?: MessageFilter | undefined;
   readonly user: CurrentUser;
   readonly queues: QueuesByName;
   readonly version: string;
@@ -42,7 +46,9 @@ export interface OriginFacts {
 /** Returns the origin of a message in the source, or why it must stay there. */
 export function originOf(message: Message, facts: OriginFacts): Origin | Stay {
   const { source, user, queues } = facts;
-  const origin = namedOrigin(message, facts);
+  const { exchange, routingKey } = message;
+  const origin: Origin | Stay =
+    facts.to === undefined ? namedOrigin(message, facts) : { queue: facts.to, reason: '', exchange, routingKey };
   if ('cause' in origin) return origin;
   if (origin.queue === source) return { cause: 'the origin is this queue' };
   const queue = queues.get(origin.queue);
@@ -51,26 +57,36 @@ export function originOf(message: Message, facts: OriginFacts): Origin | Stay {
   // A shovel restores no expiration.
   const to = origin.expiration === undefined ? origin.queue : undefined;
   if (message.inexact !== undefined)
-    return { cause: 'returning it would change one of its properties; a move with --to keeps them all', to };
+    return {
+      cause: facts.matches
+        ? 'moving it would change one of its properties; a move with --to and without --filter keeps them all'
+        : 'returning it would change one of its properties; a move with --to keeps them all',
+      to,
+    };
   // The broker would close the channel.
   if ((message.properties.user_id ?? user.name) !== user.name && !user.tags.includes('impersonator'))
     return { cause: `user_id names another user, and ${user.name} lacks the tag impersonator`, to };
   return origin;
 }
 
-/** `queues` are all queues of the virtual host. Throws API errors. */
+/** Reads the queues that a move over AMQP may need. Throws API errors. */
+export const readMoveQueues = (cluster: Cluster, { vhost, source, to }: MoveOptions): Promise<QueuesByName> =>
+  readQueueFacts(cluster, vhost, to === undefined ? undefined : [source, to]);
+
+/** `queues` are from `readMoveQueues`. Throws API errors. */
 export async function readOriginFacts(
   cluster: Cluster,
-  { vhost, source }: MoveOptions,
+  { vhost, source, to, filter }: MoveOptions,
   queues: QueuesByName,
 ): Promise<OriginFacts> {
   const { api } = cluster;
   const [user, routes, { rabbitmq }] = await Promise.all([
     getCurrentUser(api),
-    readRoutes(api, vhost),
+    to === undefined ? readRoutes(api, vhost) : undefined,
     cluster.version(),
   ]);
-  return { source, user, queues, version: rabbitmq, reached: routerOf(routes) };
+  const [matches, reached] = [filter && messageFilter(filter), routes ? routerOf(routes) : () => []];
+  return { source, to, matches, user, queues, version: rabbitmq, reached };
 }
 
 /** An exchange can have thousands of bindings, and most messages share a few keys. */

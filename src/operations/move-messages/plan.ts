@@ -28,12 +28,14 @@ import { hasFeature } from '../../versions/capabilities.ts';
 import {
   alarmText,
   blocker,
+  checkCycle,
   checkLifetime,
   checkMirrors,
   checkPermissions,
   checkProtocols,
   checkQueue,
   checkRoom,
+  checkTarget,
   checkWithheld,
   missingQueue,
   type Planned,
@@ -50,16 +52,19 @@ export async function planMove(
   { members }: RunNodes,
   options: RunOptions,
   signal?: AbortSignal,
+  showProgress?: (line: string) => void,
 ): Promise<PlanResult> {
   const { api } = cluster;
-  const { vhost, to } = moveOptionsOf(options);
+  const { vhost, to, filter } = moveOptionsOf(options);
   await checkVhost(api, vhost);
   // The next step needs the version, which the cluster remembers.
   const [alarm, permissions] = await allInOrder([alarmText(api), checkPermissions(api, vhost), cluster.version()]);
   const alarms = alarm === undefined ? [] : [blocker(`${alarm}\nFor the remedy: ${commandToType('health')}`)];
   const count = async (): Promise<Planned> => {
     if (permissions.length > 0) return { verdicts: [] };
-    return to === undefined ? planOrigins(cluster, options, signal) : planShovels(cluster, options, to);
+    return to === undefined || filter
+      ? planOrigins(cluster, options, signal, showProgress)
+      : planShovels(cluster, options, to);
   };
   const [{ verdicts, ...work }, absent] = await allInOrder([count(), noteAbsent(api)]);
   return {
@@ -209,34 +214,8 @@ function checkPair(source: QueueFacts, target: QueueFacts, mayLoseBinding: boole
         `queue ${source.name} delivers only to its single active consumer`,
         'Stop its consumers, wait a few seconds for the management statistics, and try again.',
       ),
-    source.definition.durable &&
-      !target.definition.durable &&
-      blocker(`queue ${target.name} is not durable, so a restart of its node would lose messages of ${source.name}`),
-    mayLoseBinding &&
-      target.type === 'classic' &&
-      blocker(
-        `before RabbitMQ 3.12, a cluster can confirm and drop messages for classic queue ${target.name} while its node is down`,
-        'Choose a quorum queue as the target, or upgrade.',
-      ),
+    ...checkTarget(source, target, mayLoseBinding),
   ].flatMap((found) => found || []);
-}
-
-/** Before 4.0, the broker reads the x-death header of a published message, and drops a message that runs in a cycle. */
-function checkCycle(options: RunOptions, target: QueueFacts, version: string): readonly RunFinding[] {
-  if (
-    hasFeature(version, 'ignores_published_x_death') ||
-    target.deadLetters.exchange === undefined ||
-    !Number.isFinite(target.messageTtl)
-  )
-    return [];
-  const problem = `queue ${target.name} dead-letters its messages when they expire. RabbitMQ ${version} drops those that would return to a queue in which they have died, unless a consumer rejected them there`;
-  return [
-    riskOfLoss(
-      options,
-      problem,
-      'Move the messages straight to the queue that should finally get them, or use --to-origin.',
-    ),
-  ];
 }
 
 async function checkShovelNode(

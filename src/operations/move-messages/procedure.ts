@@ -52,13 +52,13 @@ export const moveMessages: ClusterProcedure = {
 async function move(run: MoveRun): Promise<ClosingWords> {
   await run.open();
   if (!run.progress.isComplete) {
-    const { vhost, to } = run.options;
+    const { vhost, to, filter } = run.options;
     const { cluster } = run.engine;
     // The batches wait for a target that does not answer, and the plan has warned of its lease.
     const targets = run.surveyed?.slice(1) ?? (await readQueueFacts(cluster, vhost, run.targets).catch(asUnknown));
     const warn = (message: string) => run.engine.emit({ event: 'warning', message });
     await keepingLeases(cluster, [...(targets?.values() ?? [])], { vhost, url: cluster.amqpUrl, warn }, () =>
-      to === undefined ? returnToOrigins(run) : moveWithShovels(run, to),
+      to === undefined || filter ? returnToOrigins(run) : moveWithShovels(run, to),
     );
     await run.save({ isComplete: true });
   }

@@ -50,7 +50,7 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
     arrived > moved &&
       `${target} ${has} ${counted(arrived - moved, 'more message')} than expected. Other clients may have published messages, or a fault may have duplicated some.`,
     ...staying.map(({ messages, cause }) => `${counted(messages, 'message')} stayed in ${name}: ${cause}`),
-    staying.length > 0 && stayingAdvice(run.options),
+    staying.length > 0 && !run.options.filter && stayingAdvice(run.options),
   ];
   return {
     message: `${exact ? '' : 'about '}${counted(moved, 'message')} moved from ${name} to ${to ?? counted(run.targets.length, 'queue')}`,
@@ -61,6 +61,3 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
 
 export const stayingAdvice = ({ vhost, source }: MoveOptions, to = 'QUEUE', start = 'To'): string =>
   `${start} move all that is left to one queue: ${commandToType('move-messages', ['run', source], { vhost, to })}`;
-
-export const disorderText = (source: string): string =>
-  `only a part of quorum queue ${source} was read, which may have changed the order of its messages`;

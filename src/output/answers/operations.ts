@@ -130,6 +130,7 @@ const planFields = {
   move: object({
     messages: integer,
     targets: objects({ ...each(text, 'queue reason'), messages: integer }),
+    searched: integer,
     staying: objects({ cause: text, messages: integer }),
     mean_bytes: integer,
   }),

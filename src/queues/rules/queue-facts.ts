@@ -28,6 +28,10 @@ export interface QueueFacts extends LengthLimits {
   /** In ms; Infinity without a limit. */
   readonly messageTtl: number;
   readonly expires: number;
+  /** Infinity if the node's setting applies. */
+  readonly consumerTimeout: number;
+  /** A requeued message waits for a delayed retry. */
+  readonly delaysReturns: boolean;
   readonly deadLetters: ReturnType<typeof deadLetterRoute>;
 }
 
@@ -88,6 +92,11 @@ export function factsOf(queue: Queue, policy: Settings, version: string): QueueF
     deliveryLimit: deliveryLimitOf(queue, policy, version),
     messageTtl: limitOf('message-ttl', queue.arguments, policy),
     expires: limitOf('expires', queue.arguments, policy),
+    consumerTimeout: limitOf('consumer-timeout', queue.arguments, policy),
+    delaysReturns:
+      typeOfQueue(queue) === 'quorum' &&
+      hasFeature(version, 'quorum_delayed_messages') &&
+      ['all', 'returned'].includes(String(policy['delayed-retry-type'] ?? queue.arguments?.['x-delayed-retry-type'])),
     deadLetters: deadLetterRoute(queue.arguments, policy),
   };
 }

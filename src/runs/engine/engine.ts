@@ -74,6 +74,8 @@ export interface RunConsole {
   readonly address?: RunAddress;
   /** Text for stdout; nothing with --json. */
   print(text: string): void;
+  /** A line on stderr, for the progress of a long plan. */
+  readonly note?: (line: string) => void;
   /** Prints the answer of an action that has no events. */
   printJson<Source>(report: Report<Source>): void;
   readonly detailedExitCodes: boolean;

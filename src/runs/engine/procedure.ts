@@ -19,6 +19,7 @@ export interface Procedure<P extends Plan = Plan> {
     runNodes: RunNodes,
     options: P['options'],
     signal?: AbortSignal,
+    showProgress?: (line: string) => void,
   ) => Promise<PlanResult<P>>;
   /** A trial that is part of every plan, so that its failure leaves no open run. It replaces the trial of a new version. */
   readonly tryPlan?: (console: RunConsole, runNodes: RunNodes, plan: P) => Promise<readonly Verdict[]>;

@@ -231,6 +231,7 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
     },
     address,
     print: json ? (text) => progress?.(hideSecrets(text)) : (text) => write('stdout')(visibleLines(hideSecrets(text))),
+    note: (line) => input.note(line),
     printJson: (report) => write('stdout')(`${printJson(hideInReport(report))}\n`),
     detailedExitCodes: flags['detailed-exit-codes'],
   };

@@ -156,7 +156,7 @@ async function planRun(
   options: RunOptions,
 ): Promise<PlanResult> {
   const { procedure } = spec;
-  const planned = await procedure.plan(console.cluster, runNodes, options, console.signal);
+  const planned = await procedure.plan(console.cluster, runNodes, options, console.signal, console.note);
   const ofLinks = await checkEndedLinks(console.cluster, spec, runNodes, planned.plan);
   const tried = (await procedure.tryPlan?.(console, runNodes, planned.plan)) ?? [];
   const local = [...(await programVerdicts({ options })), ...folderVerdicts(options, console.stateDirectory)];

@@ -49,6 +49,21 @@ withLab('forky', 'lists that the statistics would falsify', (lab) => {
     expect(consumers).toContain(type);
   });
 
+  test.each(['classic', 'quorum'])('a search of a %s queue is partial while a client holds a message', async (type) => {
+    const queue = `held-${type}`;
+    await channel.assertQueue(queue, { arguments: { 'x-queue-type': type } });
+    for (const body of ['match 1', 'match 2']) channel.sendToQueue(queue, Buffer.from(body));
+    await until('the first message', async () => (await channel.get(queue)) !== false);
+    const unacknowledged = () => typed(`list_queues -s name messages messages_unacknowledged --filter name=${queue}`);
+    await until('the counts', async () => (await unacknowledged()).includes('\t2\t1'));
+    for (const command of ['get_messages --count 2', 'dump-messages'])
+      expect(await operator.run(...`${command} ${queue} --filter body~match`.split(' '))).toMatchObject({
+        code: 69,
+        stdout: expect.stringContaining('match 2'),
+        stderr: expect.stringContaining('the search lacks 1 message'),
+      });
+  });
+
   test.each(['name', 'pid'])('a missing virtual host fails a list of the %s, except through a link', async (column) => {
     expect(await operator.run('list_queues', '-p', 'absent', column)).toMatchObject({ code: 65 });
     expect(await throughLink(`list_queues -p absent ${column}`)).toBe('');

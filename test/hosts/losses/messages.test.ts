@@ -44,13 +44,17 @@ withLab('trixie', 'looking, publishing and shovels keep the messages that are th
     'get_messages Q --count 2',
     'get_messages Q --count 2 --ack-mode reject_requeue_true',
     'dump-messages Q --limit 2',
+    'get_messages Q --filter body~1',
+    'dump-messages Q --filter body~1',
   ])('%s stops at the last delivery', async (look) => {
     const queue = look.replace(/\W/g, '');
     const line = `${look.replace('Q', queue)} --yes`;
     await declare(queue, 'quorum', 3, { 'x-delivery-limit': 2 });
     for (const _ of [1, 2]) expect(await ends(0, line)).toContain('body 1');
     if (countsNacks || look.includes('reject')) {
-      expect(await ends(69, line)).toContain('2 messages that have reached the delivery limit of 2');
+      expect(await ends(69, line)).toContain(
+        `${look.includes('filter') ? 3 : 2} messages that have reached the delivery limit of 2`,
+      );
       await ends(69, `${line} --dry-run`);
     } else await ends(0, line);
     expect(await left(queue)).toEqual(bodies(3));
