@@ -39,7 +39,8 @@ export async function describeExchange(
       : gaps.read('alternate exchange', async () => [await reader.exchange(alternate)]),
     message && gaps.read('route', () => describeRoute(context, reader, message)),
   ]);
-  if (route?.outcome === 'unknown') gaps.fail('the whole route', 'a part of it cannot be predicted');
+  if (route?.outcome === 'unknown' || gaps.unreported.some(({ subject }) => subject === 'route'))
+    gaps.fail('the whole route', 'a part of it cannot be predicted');
   const hasRates = overview !== undefined && statisticsModeOf(overview) === 'rates';
   if (overview !== undefined && !hasRates) gaps.add('rates', whyNoRates(overview));
   const rate = (counter: string) => (hasRates ? messageRate(sampled, [counter], 'name') : undefined) ?? null;

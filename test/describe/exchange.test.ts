@@ -139,6 +139,19 @@ test('a route that cannot be read to its end is a partial answer', async () => {
   ]);
 });
 
+test('the default exchange takes a key that no URL can name, but such an exchange ends the route', async () => {
+  const answers = {
+    ...exchange('x', 'fanout', [toExchange('.')]),
+    'GET exchanges/%2F/amq.default': { name: '', type: 'direct' },
+    'GET queues/%2F': [{ name: '.' }],
+  };
+  expect((await ask(answers, 'describe-exchange amq.default --routing-key .')).stdout).toMatch(/Reaches +queue \.\n/);
+  expect(await ask(answers, 'describe-exchange x --routing-key a')).toMatchObject({
+    code: 69,
+    stdout: expect.stringContaining('HTTP cannot address'),
+  });
+});
+
 test('escapes control characters', async () => {
   const answers = exchange('x', 'direct', [toQueue('q\x1b[2J', '\x07', { '\x9b': '\n' })]);
   const { stdout } = await ask(answers, 'describe-exchange x --routing-key \x07');

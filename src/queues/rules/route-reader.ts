@@ -2,6 +2,7 @@
 
 import { type ManagementApi, path } from '../../api/management-api.ts';
 import { listPolicies, type Policy } from '../../api/policies.ts';
+import { listQueues } from '../../api/queues.ts';
 import { isFound } from '../../api/refusals.ts';
 import { expectList, expectObject } from '../../api/shapes.ts';
 import type { Binding, Exchange } from '../../api/topology.ts';
@@ -49,6 +50,9 @@ export class RouteReader {
   }
 
   async hasQueue(name: string): Promise<boolean> {
+    // No URL can name these, but they are valid routing keys.
+    if (/^\.\.?$/.test(name))
+      return (await listQueues(this.api, this.vhost, ['name'])).some((one) => one.name === name);
     return name !== '' && isFound(getDefinition(this.api, this.vhost, name));
   }
 
