@@ -143,7 +143,8 @@ export function exchangeItems(
   columns?: readonly string[],
 ): Items<Exchange> {
   const from = vhost === undefined ? path`exchanges` : path`exchanges/${vhost}`;
-  return streamItems(api, from, { columns: columnsWithVhost(columns), disable_stats: true });
+  const hasRates = columns?.some((column) => column.startsWith('message_stats'));
+  return streamItems(api, from, { columns: columnsWithVhost(columns), ...(!hasRates && { disable_stats: true }) });
 }
 
 /** Rows that name their virtual host save the request that tests for a decoding proxy. */

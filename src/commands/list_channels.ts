@@ -5,6 +5,7 @@ import { columnsOf, narrowingVhost } from '../cli/flags/input.ts';
 import type { Node } from '../cluster/cluster.ts';
 import { ownItems } from '../cluster/visibility.ts';
 import type { Result } from '../format/result.ts';
+import { withClientProperties } from '../lists/client-names.ts';
 import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../lists/columns/clients.ts';
 import { requireRates } from '../lists/columns/rates.ts';
 import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
@@ -37,11 +38,13 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
 
   async run(): Promise<Result> {
     await requireRates(this.cluster.api, this.args.columns);
-    return rowsOverHttp(this.context, channelColumns, this.args.columns, (fields) => {
+    return rowsOverHttp(this.context, channelColumns, this.args.columns, async (fields) => {
       const all = channelItems(this.cluster.api, [...new Set([...fields, 'vhost'])]);
       const wanted = mapBatches(all, (batch) => batch.filter(inVhost(this.flags.vhost)));
       const own = ownItems(this.context, 'channels', prefetchFirstBatch(wanted));
-      return checkingReports(this.context, 'channels', this.flags.vhost, own);
+      const channels = await checkingReports(this.context, 'channels', this.flags.vhost, own);
+      if (!this.args.columns.includes('connection_name')) return channels;
+      return withClientProperties(this.cluster.api, channels, (one) => one.connection_details?.name);
     });
   }
 

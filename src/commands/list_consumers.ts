@@ -1,8 +1,7 @@
-import { type Consumer, listConnections, queueConsumerItems } from '../api/connections.ts';
-import type { ManagementApi } from '../api/management-api.ts';
+import { type Consumer, queueConsumerItems } from '../api/connections.ts';
 import { listQueueRecords } from '../api/queues.ts';
 import { emptyIfNotFound, prefetchOrEmpty } from '../api/refusals.ts';
-import { collectItems, type Items, mapBatches, prefetchFirstBatch } from '../async/items.ts';
+import { collectItems, type Items, prefetchFirstBatch } from '../async/items.ts';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
 import { columnsOf, vhost } from '../cli/flags/input.ts';
 import { allVhosts } from '../cli/flags/scripts.ts';
@@ -12,6 +11,7 @@ import type { Node } from '../cluster/cluster.ts';
 import { ownItems } from '../cluster/visibility.ts';
 import { NotOverHttp } from '../errors.ts';
 import type { Result } from '../format/result.ts';
+import { withClientProperties } from '../lists/client-names.ts';
 import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../lists/columns/clients.ts';
 import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../lists/rows-over-http.ts';
 import { checkingReports } from '../lists/unreported-clients.ts';
@@ -56,7 +56,9 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
       );
       const listed = await checkingReports(this.context, 'consumers', flags.vhost, own);
       const whole = invokedTool() === undefined ? listed : await prefetchFirstBatch(this.#unlessNewOnes(listed));
-      const consumers = names.includes('connection_name') ? await withClientProperties(api, whole) : whole;
+      const consumers = names.includes('connection_name')
+        ? await withClientProperties(api, whole, (one) => one.channel_details?.connection_name)
+        : whole;
       return flags['group-shards'] ? withShardsGrouped(api, flags.vhost, consumers, groupConsumers) : consumers;
     });
   }
@@ -89,12 +91,3 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
 /** rabbitmqctl ignores the order of the request. */
 const inFixedOrder = (known: object, columns: readonly string[]): readonly string[] =>
   Object.keys(known).filter((name) => columns.includes(name));
-
-/** Only the list of connections has the names that applications give them. */
-async function withClientProperties(api: ManagementApi, consumers: Items<Consumer>): Promise<Items<Consumer>> {
-  const connections = await listConnections(api, ['name', 'client_properties.connection_name']);
-  const properties = new Map(connections.map((one) => [one.name, one.client_properties]));
-  return mapBatches(consumers, (batch) =>
-    batch.map((one) => ({ ...one, client_properties: properties.get(one.channel_details?.connection_name) })),
-  );
-}

@@ -37,7 +37,7 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, note, reportGap } = this.context;
+    const { cluster, args, hiddenColumns, note, reportGap } = this.context;
     const names = pickColumns(columns, [...new Set(args.columns)]);
     const [{ listNodeRows }, { nodeTable }] = await Promise.all([
       import('../describe/node-list.ts'),
@@ -46,7 +46,8 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
     const { nodes, unknown } = await listNodeRows(cluster, names, reportGap);
     for (const line of unknown) note(folded(visible(`Warning: cannot show ${line}`)));
     const rows = nodes.map((node) => names.map((name) => node[name] ?? unknownCell));
-    const view = nodeTable(names, names.join() === defaults.join());
+    const printed = names.filter((name) => !hiddenColumns?.includes(name));
+    const view = nodeTable(printed, printed.join() === defaults.join());
     return { kind: 'rows', columns: names, rows, streamed: false, view };
   }
 }

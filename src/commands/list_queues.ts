@@ -29,6 +29,8 @@ import { hasFeature } from '../versions/capabilities.ts';
 export default class ListQueues extends ListCommand<typeof ListQueues> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists queues and their properties';
+  static override description =
+    'Only classic queues report an idle time. RabbitMQ resets it whenever anything asks the queue, as a list of message counts does unless it has an idle column. A queue may therefore have been unused for longer.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override wideColumns =
@@ -47,6 +49,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
   };
   static override examples = [
     'rabbitctl list_queues -p shop name messages consumers',
+    "rabbitctl list_queues name idle_since --filter 'idle_seconds>7d' --filter consumers=0",
     "rabbitctl list_queues name messages -o json | jq -r '.[].name'",
   ];
 

@@ -79,6 +79,9 @@ export interface Layout {
 /** A value that is missing or forbidden. Text shows the word, --output has null, and it sorts like an empty cell. */
 export const unknownCell = new Atom('unknown');
 
+/** Like `unknownCell`, for a list of a node tool, which leaves the cell empty. No condition of --filter matches either. */
+export const unknownBlank = new Atom('');
+
 /** No output, even in JSON, like rabbitmqctl for a plugin command without a result. */
 export const noOutput: Result = { kind: 'bytes', chunks: (async function* () {})() };
 /** Text that no formatter changes. */

@@ -294,6 +294,13 @@ export const keyMeanings: Readonly<Record<string, Readonly<Record<string, string
       'It names the node whose router was asked. If it is null, the route follows from the listed bindings.',
     unknown: 'It lists what could not be read, with the reason.',
   },
+  '`describe-user`': {
+    access: 'It is null without --queue or --exchange.',
+    'access.write.verdict':
+      'It is `allowed`, `refused`, `depends` if a topic permission makes the routing key decide, or null if it is unknown. `configure` and `read` have the same keys.',
+    'access.write.topic_pattern': 'It is the pattern for routing keys, if a topic permission applies to the exchange.',
+    'access.auth_backends': 'It lists the backends of the answering node, such as `internal` and `ldap`.',
+  },
   '`dump-messages`': {
     removed: 'It counts the messages that were taken out of the queue.',
     inexact: 'It counts the messages that cannot be published again unchanged.',

@@ -196,13 +196,26 @@ function compile(bytes: string): RegExp | undefined {
   const tokens = [...bytes.matchAll(tokenPattern)].map(([found]) => found);
   if (tokens.join('') !== bytes) return undefined;
   // Nested repetition can cause catastrophic backtracking.
-  const unbounded = tokens.filter((part) => /^[*+{]/.test(part)).length;
+  const unbounded = /\)[*+{]/.test(bytes) ? tokens.filter(isRepetition).length : mostRepetitions(tokens.values());
   if (unbounded > 3 || (unbounded > 1 && /\)[*+{]/.test(bytes)) || /\(\?[=!].*\)[*+?{]/.test(bytes)) return undefined;
   try {
     return new RegExp(bytes);
   } catch {
     return undefined;
   }
+}
+
+const isRepetition = (token: string): boolean => /^[*+{]/.test(token);
+
+/** Counts the repetitions in a row up to the end of a group. Of alternatives, as in `^(a.*|b.*)$`, only the worst counts. */
+function mostRepetitions(tokens: Iterator<string, undefined>): number {
+  let [most, count] = [0, 0];
+  for (let token = tokens.next().value; token !== undefined && token !== ')'; token = tokens.next().value) {
+    if (token === '|') count = 0;
+    else count += token.startsWith('(') ? mostRepetitions(tokens) : Number(isRepetition(token));
+    most = Math.max(most, count);
+  }
+  return most;
 }
 
 /** Syntax common to PCRE and JavaScript: escaped punctuation, \d, \w, plain classes, groups, quantifiers and literals. */

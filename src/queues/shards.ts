@@ -65,6 +65,7 @@ function combine(field: string, values: readonly unknown[]): unknown {
   if (/^(messages|message_bytes|consumers$|memory$)/.test(field))
     return numbers.length === values.length ? numbers.reduce((sum, number) => sum + number) : undefined;
   if (field === 'head_message_timestamp') return numbers.length > 0 ? Math.min(...numbers) : undefined;
+  if (field === 'idle_since') return values.includes(undefined) ? undefined : values.toSorted().at(-1);
   if (field === 'members' || field === 'online') return [...new Set(values.flatMap((nodes) => nodes ?? []))].toSorted();
   if (field === 'state') return values.find((state) => !isServing(state)) ?? values[0];
   return values.every((value) => sameArguments(value ?? null, values[0] ?? null)) ? values[0] : undefined;

@@ -84,6 +84,7 @@ function startLines(): Line[] {
 }
 
 function readLines(): Line[] {
+  const aboutUser = ['{users,user-limits,connections/username}/u0', 'users/u0/{permissions,topic-permissions}'];
   const everywhere = ['exchanges?disable_stats=true', 'bindings', 'policies', 'permissions', 'consumers'];
   return [
     ...everyWay(shared('list_users', { admin: 'users list', bare: get('users') })),
@@ -103,6 +104,14 @@ function readLines(): Line[] {
     own('describe-queue -p shop q0', get('queues/shop/q0', 'queues/shop/q0/bindings', 'policies/shop')),
     own('describe-exchange -p v0 amq.direct', get(...exchangeIn('v0'))),
     own('describe-exchange -p v0 amq.direct --routing-key key.0', withFirstHost(get(...exchangeIn('v0')))),
+    own('describe-user u0', get(...aboutUser)),
+    own('describe-user u0 -p v0 --queue q0', get(...aboutUser, 'config/effective')),
+    own("list_queues -p v0 name --filter 'idle_seconds>1h'", get('queues/v0?columns=name,idle_since')),
+    own('list_exchanges -p v0 name --sort -publish_in_rate', get('exchanges/v0?columns=name,message_stats')),
+    own(
+      'list_channels name connection_name',
+      get('channels?columns=name', 'connections?columns=name,client_properties'),
+    ),
     own('await-queue -p shop q0 --empty', get(`queues/shop/q0?${cheap}`)),
   ];
 }

@@ -9,7 +9,7 @@ const words = (all: string): readonly string[] => all.trim().split(/\s+/);
 const story = words(`
   check-upgrade add_vhost add_user authenticate_user set_user_tags set_permissions set_permissions_globally set_topic_permissions
   declare_exchange declare_queue declare_binding publish_message get_messages peek describe-exchange describe-queue list_nodes
-  set_policy set_operator_policy update_policy set_global_parameter set_user_limits set_vhost_limits set_vhost_tags
+  describe-user set_policy set_operator_policy update_policy set_global_parameter set_user_limits set_vhost_limits set_vhost_tags
   update_vhost_metadata set_cluster_name enable_feature_flag
   delete_member add_member delete_replica add_replica shrink grow rebalance rebalance-leaders quorum_status stream_status
   reclaim_quorum_memory restart_stream set_stream_retention_policy coordinator_status

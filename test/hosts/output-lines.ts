@@ -65,6 +65,7 @@ export const outputLines: readonly OutputLine[] = [
     encode "a" phrase; encrypt_conf_value a phrase; generate haproxy; completion bash; get_messages quorum
     list_nodes *; describe-queue quorum; describe-exchange amq.direct --routing-key a
     publish_message --routing-key quorum --dry-run
+    describe-user guest; describe-user guest --exchange amq.topic --routing-key a
     generate client-uris; generate kubernetes; health --every 1s --for 1s
     delete_exchange --pattern ring --dry-run; delete_binding --source ring --pattern . --dry-run
     delete_queue --pattern . --dry-run; purge_queue --pattern ^quorum --dry-run; delete_vhost --pattern . --dry-run

@@ -70,7 +70,7 @@ export const reads: Lines = {
     check_if_metadata_store_is_initialized_with_data; erlang_version;
     export_definitions -; federation_status; get_messages tagged; has_reached_target_cluster_size;
     describe-queue tagged; describe-exchange amq.direct --routing-key a; list_nodes;
-    list_bindings;
+    list_bindings; describe-user guest;
     list_deprecated_features; list_exchanges; list_node_auth_attempt_stats;
     list_operator_policies; list_parameters; list_permissions; list_policies; list_policies_that_match tagged;
     list_queues name messages; list_topic_permissions; list_user_limits; list_user_permissions guest;

@@ -14,6 +14,8 @@ it.each([
   ['^[^a-c_]+$', 'abc', false],
   ['\\d\\d$', 'shard-07', true],
   ['^[\\w.-]+$', 'a.b-c', true],
+  ['^(a.*|b.*|c.*|d.*|e.*)$', 'e1', true],
+  ['^a.*|^b.*|^c.*|^d.*', 'e1', false],
   // PCRE matches bytes, and this letter has two.
   ['^é$', 'é', true],
   ['^.$', 'é', false],
@@ -26,7 +28,7 @@ it.each([
 it.each([
   ...['(?i)a', 'a++', '(?>a)', '\\Aa', 'a\\z', '\\Qa\\E', '(a)\\1', '(?<n>a)', '[[:alpha:]]', '[]a]', '[^]a]', '\\pL'],
   ...['a{,2}', '{', 'a{1000}', '\\h', '\\x41', '(?#note)a', '(*UCP)a', '\\bx', '\\s', '(a', '*', '(?=a)*', '[[.a.]]'],
-  ...['(a+)+$', '.*.*.*.*', '(?:a*b*)*', 'tab\t'],
+  ...['(a+)+$', '.*.*.*.*', '(?:a*b*)*', '(b|.*.*)(.*.*|c)', '(a*|b*)*', 'tab\t'],
 ])('leaves the pattern %j to the broker', (pattern) => {
   expect(patternMatches(pattern, 'aaa')).toBeUndefined();
 });

@@ -34,6 +34,7 @@ describe('a read over all virtual hosts sends no more requests', () => {
     'list_queues --all-vhosts --group-shards',
     'list_queues --all-vhosts --filter name=q0',
     'list_exchanges --all-vhosts',
+    'list_queues --all-vhosts name --filter idle_seconds>1d',
     'list_bindings --all-vhosts',
     'list_consumers --all-vhosts queue_name connection_name',
     'list_policies --all-vhosts',

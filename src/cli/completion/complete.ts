@@ -3,7 +3,7 @@ import { allFlags, displayedFlagName, ownFlags } from '../declaration/command-sy
 import { helpTopics } from '../declaration/topics.ts';
 import { globalFlags } from '../flags/global.ts';
 import type { Flag } from '../flags/input.ts';
-import { normaliseDashes, splitShortOptions, takesNextWord, valueOptionsOf } from '../parsing/bridge.ts';
+import { normaliseDashes, respelled, splitShortOptions, takesNextWord, valueOptionsOf } from '../parsing/bridge.ts';
 import { type CommandTable, commandsOfTool, findCommand, toolNamed } from '../parsing/command-table.ts';
 import { mayOffer } from '../parsing/idle-options.ts';
 import type { CliProcess } from '../process/process.ts';
@@ -22,7 +22,7 @@ export async function complete(
   if (name === undefined) return completeBeforeCommand(words, typed, table, proc);
   // `help`, and `help plugins`.
   if (name === 'help') {
-    const { found } = completeCommandName(argv.map((word) => `${word} `).join(''), typed, table);
+    const { found } = completeCommandName(argv.map((word) => `${respelled(word, table)} `).join(''), typed, table);
     const topics = [...(argv.length === 0 ? helpTopics : [])]
       .filter(([topic]) => topic.startsWith(typed) && !found.some(({ word }) => word === topic))
       .map(([word, description]) => ({ word, description }));
@@ -53,12 +53,20 @@ function completeCommandName(prefix: string, typed: string, table: CommandTable)
   const found = new Map<string, Candidate>();
   for (const known of [...table.names, ...(prefix === '' ? ['help'] : [])]) {
     if (!known.startsWith(prefix)) continue;
-    const [word = '', ...subcommand] = known.slice(prefix.length).split(' ');
+    const [name = '', ...subcommand] = known.slice(prefix.length).split(' ');
+    const word = table.tool === undefined ? withTypedSeparator(name, typed) : name;
     if (!word.startsWith(typed)) continue;
     const description = subcommand.length > 0 ? `${word} ${subcommand.join(' ')} …` : table.describe(known)?.summary;
     if (!found.has(word)) found.set(word, { word, ...(description !== undefined && { description }) });
   }
   return { found: [...found.values()] };
+}
+
+/** Shells drop a candidate that does not begin with the typed text, so `list-q` gets `list-queues`. */
+function withTypedSeparator(name: string, typed: string): string {
+  const separator = typed.match(/[-_]/g)?.at(-1);
+  if (separator === undefined || name.startsWith(typed)) return name;
+  return name.replace(/[-_]/g, (_, at: number) => (/[-_]/.test(typed[at] ?? '') ? typed.charAt(at) : separator));
 }
 
 function completeInCommand(

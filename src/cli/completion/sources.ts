@@ -73,6 +73,7 @@ const flagSources: Readonly<Record<string, CompletionSource>> = {
   'backup-dir': { from: 'directories' },
   config: files,
   definitions: files,
+  queue: names('queue'),
   queues: names('queue'),
   'on-change': files,
   record: files,

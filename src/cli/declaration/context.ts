@@ -15,6 +15,8 @@ export interface Context<Args, Flags> {
   readonly flags: Flags & GlobalFlags;
   /** The names of the command's own options that differ from their defaults. */
   readonly givenOptions: readonly string[];
+  /** Those of `args.columns` that only --filter or --sort needs. They are removed before the rows are printed. */
+  readonly hiddenColumns?: readonly string[] | undefined;
   readonly settings: Settings;
   readonly cluster: Cluster;
   /** The target node; only for commands with `target = 'node'`. */

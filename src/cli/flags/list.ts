@@ -2,9 +2,10 @@ import { collectItems } from '../../async/items.ts';
 import { UsageError } from '../../errors.ts';
 import { operandNumber, parseCondition } from '../../format/condition.ts';
 import { Float, type Term } from '../../format/erlang/term.ts';
-import { type Result, type Row, type Rows, unknownCell } from '../../format/result.ts';
+import { type Result, type Row, type Rows, unknownBlank, unknownCell } from '../../format/result.ts';
 import { isNumber, tableCell } from '../../format/table-cell.ts';
 import { nearest } from '../../text/nearest.ts';
+import { parseDuration } from '../../text/quantities.ts';
 import { type Flag, option, parsedOption, rabbitctlOnly, repeatedOption } from './input.ts';
 
 export interface RowFilter {
@@ -19,13 +20,17 @@ export interface ListOptions {
   /** A row must meet all of them. */
   readonly filter?: readonly RowFilter[] | undefined;
   readonly limit?: number | undefined;
+  /** Columns that the rows have only for these options. */
+  readonly hidden?: readonly string[] | undefined;
+  /** The columns that the list could have, for the hint about an unknown one. */
+  readonly selectable?: readonly string[];
 }
 
 /** Options of every command that returns rows. */
-export const listFlags: Readonly<Record<keyof ListOptions, Flag>> = {
-  sort: rabbitctlOnly({ ...option('column to sort by; -COLUMN for descending order'), dashed: true }),
+export const listFlags: Readonly<Record<'sort' | 'filter' | 'limit', Flag>> = {
+  sort: rabbitctlOnly({ ...option('column to sort by, printed or not; -COLUMN for descending order'), dashed: true }),
   filter: repeatedOption(
-    "only rows that match a condition such as 'messages>1000': = != > >= < <=, and ~ for a regular expression; = on a list means contains",
+    "only rows that match a condition such as 'messages>1000': = != > >= < <=, and ~ for a regular expression; = on a list means contains; an unknown value never matches",
     parseFilter,
   ),
   limit: rabbitctlOnly(parsedOption('maximum number of rows', parseLimit)),
@@ -44,7 +49,9 @@ export async function applyListOptions(result: Result, options: ListOptions): Pr
   const rows = Symbol.asyncIterator in result.rows ? await collectItems(result.rows) : [...result.rows];
   // The node tool names no columns for an empty list, which leaves only the column of --all-vhosts.
   if (rows.length === 0 && result.columns.join() === 'vhost') return { ...result, rows };
-  return { ...result, rows: limitRows(sortRows(filterRows(rows, result, options), result, options), options) };
+  const kept = limitRows(sortRows(filterRows(rows, result, options), result, options), options);
+  const isPrinted = (_: unknown, at: number) => !options.hidden?.includes(result.columns[at] ?? '');
+  return { ...result, columns: result.columns.filter(isPrinted), rows: kept.map((row) => row.filter(isPrinted)) };
 }
 
 /** Throws UsageError if list options are given: they cannot be applied to a node tool's output. */
@@ -63,29 +70,35 @@ const listOptionsError = (used: readonly string[], reason: string | undefined): 
     hint: `${reason === undefined ? '' : `Only the node tool can answer this: ${reason}.\n`}Omit the option, or select columns that HTTP provides.`,
   });
 
-function filterRows(rows: readonly Row[], { columns }: Rows, { filter = [] }: ListOptions): readonly Row[] {
+function filterRows(rows: readonly Row[], { columns }: Rows, { filter = [], selectable }: ListOptions): readonly Row[] {
   return filter.reduce((left, { column, matches }) => {
-    const at = columnIndex(column, columns, '--filter');
-    return left.filter((row) => matches(row[at] ?? ''));
+    const at = columnIndex(column, columns, '--filter', selectable);
+    return left.filter((row) => row[at] !== unknownCell && row[at] !== unknownBlank && matches(row[at] ?? ''));
   }, rows);
 }
 
-function sortRows(rows: readonly Row[], { columns }: Rows, { sort }: ListOptions): readonly Row[] {
+function sortRows(rows: readonly Row[], { columns }: Rows, { sort, selectable }: ListOptions): readonly Row[] {
   if (sort === undefined) return rows;
   const descending = sort.startsWith('-');
-  const at = columnIndex(descending ? sort.slice(1) : sort, columns, '--sort');
+  const at = columnIndex(descending ? sort.slice(1) : sort, columns, '--sort', selectable);
   return rows.toSorted((one, other) => compare(one[at] ?? '', other[at] ?? '', descending ? -1 : 1));
 }
 
 const limitRows = (rows: readonly Row[], { limit }: ListOptions): readonly Row[] => rows.slice(0, limit);
 
-function columnIndex(column: string, columns: readonly string[], option: string): number {
+function columnIndex(
+  column: string,
+  columns: readonly string[],
+  option: string,
+  selectable: readonly string[] = [],
+): number {
   // --output shows the columns `apply-to` and `Raft State` as `apply_to` and `raft_state`.
   const at = columns.findIndex((name) => name === column || name.replace(/[ -]/g, '_').toLowerCase() === column);
   if (at !== -1) return at;
-  const suggestion = nearest(column, columns);
-  throw new UsageError(`${option}: column "${column}" is not in the output`, {
-    hint: `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Output columns: ${columns.join(', ')}.`,
+  const all = [...new Set([...columns, ...selectable])];
+  const suggestion = nearest(column, all);
+  throw new UsageError(`${option}: this list has no column "${column}"`, {
+    hint: `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Its columns: ${all.join(', ')}.`,
   });
 }
 
@@ -119,10 +132,11 @@ export function parseFilter(text: string): RowFilter {
 function difference(cell: Term, operand: string, column: string, operator: string): number {
   if (Array.isArray(cell) && /^[!=]/.test(operator) && cell.some((item) => tableCell(item) === operand)) return 0;
   if (isNumber(cell)) {
-    const wanted = operandNumber(operand);
+    const isTime = column.endsWith('_seconds');
+    const wanted = (isTime ? parseDuration(operand, 'second') : undefined) ?? operandNumber(operand);
     if (Number.isNaN(wanted))
       throw new UsageError(`--filter: ${column} is numeric, but "${operand}" is not a number`, {
-        hint: 'Write a plain number, or a size such as 1MB or 2GiB.',
+        hint: `Write a plain number, or ${isTime ? 'a duration such as 12h or 30d' : 'a size such as 1MB or 2GiB'}.`,
       });
     return numberOf(cell) - wanted;
   }

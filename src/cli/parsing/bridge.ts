@@ -58,7 +58,7 @@ function firstWord(argv: readonly string[], table: KnownCommands, ownSwitches: r
 }
 
 /** `list-queues` means `list_queues`, and `describe_queue` means `describe-queue`, except under a node tool's name. */
-function respelled(word: string, { names, tool }: KnownCommands): string {
+export function respelled(word: string, { names, tool }: KnownCommands): string {
   if (tool !== undefined || !/^[a-z\d]+[-_]/.test(word) || names.includes(word)) return word;
   const dashed = word.replaceAll('_', '-');
   return names.flatMap((name) => name.split(' ')).find((known) => known.replaceAll('_', '-') === dashed) ?? word;

@@ -205,4 +205,6 @@ const phrases: Readonly<Record<string, string>> = {
   'shovels declare_amqp10': 'set_parameter shovel',
   'users permissions': 'list_permissions',
   'users limits': 'list_user_limits',
+  'users show': 'describe-user',
+  'show user': 'describe-user',
 };

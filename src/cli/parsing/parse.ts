@@ -5,6 +5,7 @@ import type { Arguments, CommandClass, Flags } from '../declaration/command.ts';
 import { allFlags, takesSecret, usageLine } from '../declaration/command-syntax.ts';
 import { type GlobalFlags, requestedFormatter } from '../flags/global.ts';
 import { type Flag, flag, type OptionFlag, rabbitctlOnly } from '../flags/input.ts';
+import type { ListOptions } from '../flags/list.ts';
 import { invokedTool } from '../process/program.ts';
 import { type BridgedLine, forOclif, unescapeValue, valueOptionsOf } from './bridge.ts';
 import { withoutIdleOptions } from './idle-options.ts';
@@ -20,6 +21,8 @@ export interface ParsedInput {
   readonly namesVhost?: boolean;
   /** True if `args.columns` are the command's `httpColumns`, which the user did not name. */
   readonly hasHttpColumns?: boolean;
+  /** The last of `args.columns`, which only --filter or --sort names. They are fetched, but not printed. */
+  readonly hiddenColumns?: readonly string[];
   /** Set if `flags.vhost` comes from the cluster's entry. */
   readonly defaultVhost?: string;
 }
@@ -52,13 +55,37 @@ export async function parseInput(
   });
   const hasHttpColumns = typed.args.length === 0 && line.args.join(' ') === command.httpColumns;
   const forwarded = hasHttpColumns ? line.args.filter((column) => !command.ownColumns?.includes(column)) : line.args;
-  return {
+  const input = {
     args: mapValues(parsed.args, (value) => (Array.isArray(value) ? value.flat() : value)),
     flags: parsed.flags as ParsedInput['flags'],
     namesVhost: parsed.raw.some((token) => token.type === 'flag' && token.flag === 'vhost'),
     ...(hasHttpColumns && { hasHttpColumns }),
     ...buildForwardedArgs(command, flags, parsed, forwarded),
   };
+  return withHiddenColumns(command, input, line.args.length === 0);
+}
+
+/** Adds the columns that --filter and --sort need. A node tool takes neither option, so default columns are those of HTTP. */
+function withHiddenColumns(command: CommandClass, input: ParsedInput, areDefault: boolean): ParsedInput {
+  const { args, flags, forward } = input;
+  const { filter = [], sort = '' } = flags as ListOptions;
+  const known = selectableColumns(command, input).filter((column) => column !== 'vhost' || !flags['all-vhosts']);
+  if (known.length === 0) return input;
+  const used = new Set([...filter.map(({ column }) => column), sort.replace(/^-/, '')]);
+  const lackedBy = (shown: readonly string[]) => known.filter((column) => used.has(column) && !shown.includes(column));
+  const named = args.columns as readonly string[];
+  if (lackedBy(named).length === 0) return input;
+  const shown = (areDefault ? command.httpColumns?.split(' ') : undefined) ?? named;
+  const hiddenColumns = lackedBy(shown);
+  const columns = [...shown, ...hiddenColumns];
+  const changed = { args: { ...args, columns }, forward: withColumns(command, forward, columns) };
+  return { ...input, ...changed, hasHttpColumns: false, hiddenColumns };
+}
+
+/** The columns that a list can add to those of this command line. None if the command or an option chooses them. */
+export function selectableColumns(command: CommandClass, { args, flags }: ParsedInput): readonly string[] {
+  const isChosen = flags.verbose || flags['group-clients'] || !Array.isArray(args.columns) || args.columns.length === 0;
+  return command.returnsRows && !isChosen ? (command.args.columns?.choices ?? []) : [];
 }
 
 /** For a line that cannot be parsed: whether it has this switch, and no unknown option. */

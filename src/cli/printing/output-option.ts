@@ -30,7 +30,8 @@ export function withOutput(
       hint: 'Use --output ndjson, json or yaml.',
     });
   const selected = flags.verbose === true ? command.args.columns?.choices : args.columns;
-  const columns = [...(flags['all-vhosts'] === true ? ['vhost'] : []), ...(Array.isArray(selected) ? selected : [])];
+  const printed = Array.isArray(selected) ? selected.filter((column) => !input.hiddenColumns?.includes(column)) : [];
+  const columns = [...(flags['all-vhosts'] === true ? ['vhost'] : []), ...printed];
   const request = { format, answer, columns, tableHeaders: flags['table-headers'] && !flags.silent };
   return {
     ...plan,

@@ -66,6 +66,7 @@ export function createContext(
   const context: Context<object, object> = {
     args: input.args,
     flags: input.flags,
+    hiddenColumns: input.hiddenColumns,
     settings,
     cluster,
     get node(): Node {

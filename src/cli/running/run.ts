@@ -15,6 +15,7 @@ import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure }
 import { throwIfNodeDown } from '../fallback/node-tool-failover.ts';
 import { applyListOptions, type ListOptions, rejectListOptions } from '../flags/list.ts';
 import type { AllVhostsFlag } from '../flags/scripts.ts';
+import { selectableColumns } from '../parsing/parse.ts';
 import { isErrorAfterBanner } from '../printing/failure.ts';
 import { invokedTool } from '../process/program.ts';
 import { createContext, type SharedState } from './create-context.ts';
@@ -36,8 +37,10 @@ export class Run {
 
   constructor(invocation: Invocation) {
     this.#invocation = invocation;
+    const { command, input } = invocation;
+    const columns = { hidden: input.hiddenColumns, selectable: selectableColumns(command, input) };
     // On non-list commands, --limit has its own meaning.
-    this.#listOptions = invocation.command.returnsRows === true ? (invocation.input.flags as ListOptions) : {};
+    this.#listOptions = command.returnsRows === true ? { ...(input.flags as ListOptions), ...columns } : {};
   }
 
   /** Runs the command, prints its Result and closes the connections. Resolves to the exit code. */

@@ -1,5 +1,6 @@
 import { asRecord } from '../../api/shapes.ts';
 import { Atom, Tuple } from '../../format/erlang/term.ts';
+import { unknownBlank } from '../../format/result.ts';
 import {
   address,
   amqpTable,
@@ -10,6 +11,7 @@ import {
   type HttpColumn,
   type HttpColumns,
   name,
+  noneIfBlank,
   onlyOnNode,
   onlyOnNodeColumns,
   scalarTerm,
@@ -33,17 +35,25 @@ const clientProperties = amqpTable('client_properties');
 
 const connectionName: HttpColumn<Fields> = {
   fields: ['client_properties.connection_name'],
-  term: ({ client_properties: properties }) => scalarTerm(asRecord(properties).connection_name),
+  term: ({ client_properties: properties }) =>
+    properties === undefined ? unknownBlank : noneIfBlank(scalarTerm(asRecord(properties).connection_name)),
 };
 
 /** The columns that rabbitmqctl lacks. */
 export const ownConnectionColumns: HttpColumns<Fields> = {
+  node: atom('node'),
   connection_name: connectionName,
   recv_oct_rate: byteRateColumn('recv_oct'),
   send_oct_rate: byteRateColumn('send_oct'),
 };
 
+/** `connection_name` needs the `client_properties` of the channel's connection. */
 export const ownChannelColumns: HttpColumns<Fields> = {
+  connection_name: { ...connectionName, fields: ['connection_details.name'] },
+  conn_name: {
+    fields: ['connection_details.name'],
+    term: ({ connection_details: connection }) => scalarTerm(asRecord(connection).name),
+  },
   publish_rate: messageRateColumn('consumer_count', 'publish'),
   deliver_rate: messageRateColumn('consumer_count', 'deliver_get'),
   ack_rate: messageRateColumn('consumer_count', 'ack'),
@@ -69,13 +79,14 @@ export const connectionColumns: HttpColumns<Fields> = {
   state: {
     fields: ['state', 'protocol'],
     // For an AMQP 1.0 connection, 4.0 reports only that it is open (rabbit_amqp_reader.erl).
-    term: (connection) => new Atom(String(connection.state ?? (connection.protocol === 'AMQP 1-0' ? 'running' : ''))),
+    term: ({ state, protocol }) =>
+      state || protocol === 'AMQP 1-0' ? new Atom(String(state ?? 'running')) : unknownBlank,
   },
   channels: metricColumn('channels'),
   protocol: {
     fields: ['protocol'],
     isExact: ({ protocol }) => protocol === undefined || protocols.has(protocol),
-    term: ({ protocol }) => (protocol === undefined ? new Atom('') : new Tuple(...(protocols.get(protocol) ?? []))),
+    term: ({ protocol }) => (protocol === undefined ? unknownBlank : new Tuple(...(protocols.get(protocol) ?? []))),
   },
   auth_mechanism: field('auth_mechanism'),
   user: field('user'),
@@ -86,7 +97,7 @@ export const connectionColumns: HttpColumns<Fields> = {
   client_properties: {
     ...clientProperties,
     term: (connection) =>
-      connection.client_properties === undefined ? new Atom('') : clientProperties.term(connection),
+      connection.client_properties === undefined ? unknownBlank : clientProperties.term(connection),
   },
   recv_oct: metricColumn('recv_oct'),
   recv_cnt: metricColumn('recv_cnt'),

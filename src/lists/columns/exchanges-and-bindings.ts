@@ -1,5 +1,12 @@
 import { Atom } from '../../format/erlang/term.ts';
-import { amqpTable, atom, type Fields, field, type HttpColumns, name } from './http-column.ts';
+import { amqpTable, atom, type Fields, field, type HttpColumns, name, optionalField } from './http-column.ts';
+import { messageRateColumn } from './rates.ts';
+
+/** The columns that rabbitmqctl lacks. An exchange has no statistics until a message passes, which means 0. */
+export const ownExchangeColumns: HttpColumns<Fields> = {
+  publish_in_rate: messageRateColumn('name', 'publish_in'),
+  publish_out_rate: messageRateColumn('name', 'publish_out'),
+};
 
 /** rabbitmqctl's info keys of exchanges. */
 export const exchangeColumns: HttpColumns<Fields> = {
@@ -9,7 +16,8 @@ export const exchangeColumns: HttpColumns<Fields> = {
   auto_delete: field('auto_delete'),
   internal: field('internal'),
   arguments: amqpTable('arguments'),
-  policy: field('policy'),
+  policy: optionalField('policy'),
+  ...ownExchangeColumns,
 };
 
 /** rabbitmqctl's info keys of bindings, and their names over HTTP. */

@@ -1,4 +1,5 @@
 import { AmqpTable, Atom, isProperties, type Properties, type Term } from '../../format/erlang/term.ts';
+import { unknownBlank } from '../../format/result.ts';
 import type { Feature } from '../../versions/capabilities.ts';
 
 /** A rabbitmqctl list column, computed from an HTTP item. */
@@ -24,10 +25,18 @@ export interface Fields {
 
 const emptyAtom = new Atom('');
 
-export const onlyOnNode: HttpColumn<unknown> = { fields: undefined, term: () => emptyAtom };
+export const onlyOnNode: HttpColumn<unknown> = { fields: undefined, term: () => unknownBlank };
 
 /** A column with a field's value. Null or missing becomes the empty atom, as in rabbitmqctl's info items. */
 export const field = (name: string): HttpColumn<Fields> => ({ fields: [name], term: (item) => scalarTerm(item[name]) });
+
+/** For a column whose empty cell means "none" instead of "unknown", so that `--filter policy=` matches it. */
+export const noneIfBlank = (cell: Term): Term => (cell === unknownBlank ? emptyAtom : cell);
+
+export const optionalField = (name: string): HttpColumn<Fields> => ({
+  fields: [name],
+  term: (item) => noneIfBlank(scalarTerm(item[name])),
+});
 
 /** Like `field`, for names that may be empty. */
 export const name = (field: string): HttpColumn<Fields> => ({
@@ -45,7 +54,7 @@ export const address = (name: string): HttpColumn<Fields> => ({ ...field(name), 
 
 /** A client certificate field. HTTP cannot reproduce rabbitmqctl's format for it. */
 export const certificate = (name: string): HttpColumn<Fields> => ({
-  ...field(name),
+  ...optionalField(name),
   isExact: (item) => item[name] === null || item[name] === undefined || item[name] === '',
 });
 
@@ -65,8 +74,8 @@ const properties = (value: unknown): Properties => (value ?? {}) as Properties;
 
 /** Null and missing statistics become the empty atom, as in rabbitmqctl's info items. */
 export function scalarTerm(value: unknown): Term {
-  if (typeof value === 'string' && value !== '') return value;
-  return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? value : emptyAtom;
+  if (typeof value === 'string') return value === '' ? emptyAtom : value;
+  return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? value : unknownBlank;
 }
 
 /**

@@ -7,9 +7,11 @@ import { invokedTool } from '../../cli/process/program.ts';
 import { healthAdvice } from '../../cluster/sick-errors.ts';
 import { NotOverHttp, TimedOut, Unavailable } from '../../errors.ts';
 import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/erlang/term.ts';
+import { unknownBlank } from '../../format/result.ts';
 import { type Listing, searchDeadline, withDownQueues } from '../../queues/down-queues.ts';
+import { isServing } from '../../queues/shards.ts';
 import { type Feature, hasFeature } from '../../versions/capabilities.ts';
-import { isExactOverHttp, scalarTerm } from './http-column.ts';
+import { isExactOverHttp, noneIfBlank, scalarTerm } from './http-column.ts';
 import { messageRateColumn } from './rates.ts';
 
 export interface QueueColumn {
@@ -25,13 +27,18 @@ export interface QueueColumn {
 type QueueType = 'classic' | 'quorum' | 'stream';
 
 const emptyAtom = new Atom('');
-const onlyOnNode: QueueColumn = { fields: undefined, term: () => emptyAtom };
+const onlyOnNode: QueueColumn = { fields: undefined, term: () => unknownBlank };
 
 /** A column with a field's value for the queue types that report it (rabbit_*_queue.erl `info_keys`); empty for the others. */
 const field = (name: string, ...types: readonly QueueType[]): QueueColumn => ({
   fields: [name],
   term: (queue) =>
-    types.length === 0 || types.some((type) => type === queue.type) ? scalarTerm(queue[name]) : emptyAtom,
+    types.length === 0 || types.some((type) => type === queue.type) ? scalarTerm(queue[name]) : unknownBlank,
+});
+
+const optional = ({ fields, term }: QueueColumn): QueueColumn => ({
+  fields,
+  term: (queue, version) => noneIfBlank(term(queue, version)),
 });
 
 /** The statistics of a quorum queue have its size, which the node tool leaves empty. */
@@ -40,12 +47,12 @@ const bytesColumn = (name: string): QueueColumn => ({
   term: (queue) =>
     queue.type === 'classic' || (queue.type === 'quorum' && invokedTool() === undefined)
       ? scalarTerm(queue[name])
-      : emptyAtom,
+      : unknownBlank,
 });
 
 const atom = (name: string): QueueColumn => ({
   fields: [name],
-  term: (queue) => (typeof queue[name] === 'string' ? new Atom(queue[name]) : emptyAtom),
+  term: (queue) => (typeof queue[name] === 'string' ? new Atom(queue[name]) : unknownBlank),
 });
 
 /** A fraction of time: float 1.0 for always, integer 0 without consumers. */
@@ -69,11 +76,22 @@ const memberColumn = (name: 'leader' | 'members' | 'online'): QueueColumn => ({
   },
 });
 
+/** Only a classic queue reports `idle_since`, and only while it rests. `term` gets that time in ms, or NaN for a busy queue. */
+const idleColumn = (term: (since: number) => Term): QueueColumn => ({
+  fields: ['idle_since', 'consumers', 'state'],
+  term: (queue) =>
+    queue.type === 'classic' && queue.consumers !== undefined && isServing(queue.state)
+      ? term(Date.parse(String(queue.idle_since)))
+      : unknownBlank,
+});
+
 /** The columns that rabbitmqctl lacks. */
 export const ownQueueColumns: Readonly<Record<string, QueueColumn>> = {
   publish_rate: messageRateColumn('consumers', 'publish'),
   deliver_rate: messageRateColumn('consumers', 'deliver_get'),
   ack_rate: messageRateColumn('consumers', 'ack'),
+  idle_seconds: idleColumn((since) => Math.max(0, Math.floor((Date.now() - since) / 1000)) || 0),
+  idle_since: idleColumn((since) => (since ? new Date(since).toISOString() : emptyAtom)),
 };
 
 /** rabbitmqctl's info keys, with their HTTP fields and their conversion to terms. */
@@ -82,12 +100,12 @@ export const queueColumns: Readonly<Record<string, QueueColumn>> = {
   durable: field('durable'),
   auto_delete: field('auto_delete'),
   arguments: { fields: ['arguments'], versioned: true, term: (queue) => new AmqpTable(argumentsOf(queue)) },
-  policy: field('policy'),
+  policy: optional(field('policy')),
   pid: onlyOnNode,
   owner_pid: onlyOnNode,
-  exclusive: field('exclusive', 'classic'),
+  exclusive: optional(field('exclusive', 'classic')),
   exclusive_consumer_pid: onlyOnNode,
-  exclusive_consumer_tag: field('exclusive_consumer_tag', 'classic'),
+  exclusive_consumer_tag: optional(field('exclusive_consumer_tag', 'classic')),
   messages_ready: field('messages_ready'),
   messages_unacknowledged: field('messages_unacknowledged'),
   messages: {
@@ -120,7 +138,7 @@ export const queueColumns: Readonly<Record<string, QueueColumn>> = {
   leader: memberColumn('leader'),
   members: memberColumn('members'),
   online: memberColumn('online'),
-  operator_policy: { ...field('operator_policy'), versioned: true, since: 'operator_policy_of_queue' },
+  operator_policy: { ...optional(field('operator_policy')), versioned: true, since: 'operator_policy_of_queue' },
   effective_policy_definition: onlyOnNode,
   ...ownQueueColumns,
 };
@@ -155,9 +173,10 @@ async function* streamWithTotals(api: ManagementApi, listing: Listing): Items<Qu
   const { vhost, fields } = listing;
   const wanted = fields.filter((field) => totalFields.includes(field));
   const hasTotals = (queue: Queue) => wanted.every((field) => queue[field] !== undefined);
-  const isSampled = fields.some(isStatisticsColumn);
+  // The totals would wake every classic queue, and so reset its idle time.
+  const mayCount = fields.some(isStatisticsColumn) && !fields.includes('idle_since');
   // After an election, the statistics add what the former leader last counted, for seconds or minutes.
-  const isDoubtful = (queue: Queue) => isSampled && queue.type === 'quorum' && wanted.some((field) => queue[field]);
+  const isDoubtful = (queue: Queue) => mayCount && queue.type === 'quorum' && wanted.some((field) => queue[field]);
   const rest: Queue[] = [];
   // The statistics can name a former replica for minutes. `listQueues` corrects them by the queue's record.
   const hasPlacement = fields.some((field) => ['members', 'leader', 'online'].includes(field));

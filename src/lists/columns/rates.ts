@@ -2,10 +2,11 @@ import type { ManagementApi } from '../../api/management-api.ts';
 import { getStatisticsMode } from '../../api/overview.ts';
 import { messageRate, rateColumns, rateOf } from '../../api/shapes.ts';
 import { CheckFailed } from '../../errors.ts';
-import { Atom, type Term } from '../../format/erlang/term.ts';
+import type { Term } from '../../format/erlang/term.ts';
+import { unknownBlank } from '../../format/result.ts';
 import type { Fields, HttpColumn } from './http-column.ts';
 
-export const amountTerm = (amount: number | undefined): Term => amount ?? new Atom('');
+export const amountTerm = (amount: number | undefined): Term => amount ?? unknownBlank;
 
 /** Messages a second. `marker` is a field that comes with the object's first statistics. */
 export const messageRateColumn = (marker: string, ...counters: readonly string[]): HttpColumn<Fields> => ({

@@ -11,6 +11,7 @@ import {
   type HttpColumns,
   onlyOnNode,
   onlyOnNodeColumns,
+  optionalField,
 } from './http-column.ts';
 
 /** rabbitmqctl's info keys of stream connections. */
@@ -78,7 +79,7 @@ export const streamPublisherColumns: HttpColumns<Fields> = {
   node,
   publisher_id: field('publisher_id'),
   stream,
-  reference: field('reference'),
+  reference: optionalField('reference'),
   messages_published: field('published'),
   messages_confirmed: field('confirmed'),
   messages_errored: field('errored'),

@@ -15,6 +15,7 @@ import {
   mapOf,
   messageOf,
   number,
+  object,
   objects,
   optionalText,
   orElse,
@@ -22,6 +23,7 @@ import {
   prepared,
   printed,
   rows,
+  single,
   table,
   text,
   texts,
@@ -86,11 +88,27 @@ const limitsOf = (owner: string): Variants => ({
 });
 const streamClient = { ...vhost, connection_pid: pid, ...each(text, 'node stream') };
 
+export const userDescription = single('json', {
+  user: text,
+  tags: texts,
+  has_password: boolean,
+  limits: mapOf(integer),
+  permissions: objects(each(text, 'vhost configure write read')),
+  topic_permissions: objects(each(text, 'vhost exchange write read')),
+  connections: objects({ ...each(text, 'name vhost node connection_name'), connected_at: integer }),
+  access: object({
+    ...each(text, 'vhost kind name routing_key'),
+    auth_backends: texts,
+    ...each(object(each(text, 'verdict pattern topic_pattern reason')), 'configure write read'),
+  }),
+  unknown: objects(each(text, 'subject reason')),
+});
+
 /** The lists of a broker's objects and clients. */
 export const listAnswers: Answers = {
   list_queues: columns({
     ...declared,
-    ...each(optionalText, 'policy operator_policy exclusive_consumer_tag state leader'),
+    ...each(optionalText, 'policy operator_policy exclusive_consumer_tag state leader idle_since'),
     type: prepared(text, (term) => (textOf(term) === 'rabbit_mqtt_qos0_queue' ? 'MQTT QoS 0' : term)),
     ...each(pid, 'pid owner_pid exclusive_consumer_pid'),
     exclusive: orElse(boolean, false),
@@ -98,7 +116,7 @@ export const listAnswers: Answers = {
       integer,
       `messages messages_ready messages_unacknowledged messages_ready_ram messages_unacknowledged_ram messages_ram
       messages_persistent message_bytes message_bytes_ready message_bytes_unacknowledged message_bytes_ram
-      message_bytes_persistent head_message_timestamp disk_reads disk_writes consumers memory`,
+      message_bytes_persistent head_message_timestamp disk_reads disk_writes consumers memory idle_seconds`,
     ),
     ...each(number, 'consumer_utilisation consumer_capacity publish_rate deliver_rate ack_rate'),
     ...each(listOf(pid), 'slave_pids synchronised_slave_pids mirror_pids synchronised_mirror_pids'),
@@ -106,7 +124,13 @@ export const listAnswers: Answers = {
     effective_policy_definition: table,
   }),
   list_unresponsive_queues: columns({ ...declared, pid, recoverable_slaves: texts }),
-  list_exchanges: columns({ ...declared, type: text, internal: boolean, policy: optionalText }),
+  list_exchanges: columns({
+    ...declared,
+    type: text,
+    internal: boolean,
+    policy: optionalText,
+    ...each(number, 'publish_in_rate publish_out_rate'),
+  }),
   list_bindings: columns({
     ...each(text, 'vhost source_name source_kind destination_name destination_kind routing_key'),
     arguments: table,
@@ -115,13 +139,14 @@ export const listAnswers: Answers = {
     ...connection,
     ...certificate,
     ...traffic,
-    ...each(optionalText, 'name state container_id connection_name'),
+    ...each(optionalText, 'name node state container_id connection_name'),
     ...each(integer, 'channels timeout channel_max connected_at connections new_connections'),
     ...each(number, 'recv_oct_rate send_oct_rate publish_rate deliver_rate unroutable_rate'),
   }),
   list_channels: columns({
     ...each(pid, 'pid connection'),
     ...each(text, 'name user vhost'),
+    ...each(optionalText, 'connection_name conn_name'),
     ...each(boolean, 'transactional confirm'),
     ...each(integer, 'number consumer_count prefetch_count global_prefetch_count acks_uncommitted'),
     ...each(integer, 'messages_unacknowledged messages_uncommitted messages_unconfirmed'),
@@ -177,6 +202,7 @@ export const listAnswers: Answers = {
   list_stream_group_consumers: columns({ subscription_id: integer, connection_name: text, state: printed }),
   list_stream_tracking: rows('erlang', { type: text, name: text, tracking_value: integer }),
   list_users: rows('erlang', { user: text, tags: listOf(atomName) }),
+  'describe-user': userDescription,
   list_clusters: columns({ ...each(text, 'name in_use url user vhost'), nodes: integer }),
   list_nodes: columns({
     ...each(text, 'name state version'),

@@ -32,7 +32,7 @@ describe('--sort', () => {
   ])('%s', async (sort, order) => expect(await names({ sort })).toBe(order));
 
   it('suggests the closest column', async () => {
-    const hint = 'Did you mean messages? Output columns: name, messages, state.';
+    const hint = 'Did you mean messages? Its columns: name, messages, state.';
     await expect(applyListOptions(list, { sort: '-mesages' })).rejects.toMatchObject({ exitCode: 64, hint });
   });
 });
@@ -70,7 +70,7 @@ describe('--filter', () => {
   it('refuses text for a numeric column, and a column that is not listed', async () => {
     await expect(applyListOptions(list, { filter: filter('messages>many') })).rejects.toBeInstanceOf(UsageError);
     await expect(applyListOptions(list, { filter: filter('nmae=a') })).rejects.toMatchObject({
-      message: '--filter: column "nmae" is not in the output',
+      message: '--filter: this list has no column "nmae"',
     });
   });
 });

@@ -26,6 +26,7 @@ import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.ts';
 import type { Routes } from '../../../queues/rules/routes.ts';
 import type { Withheld } from '../../../queues/withheld-messages.ts';
 import { figuresByTool } from '../../../status/node-figures.ts';
+import { authBackends, isInternalBackend } from '../../../versions/auth-backends.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../versions/config-settings.ts';
 import { isDenied } from '../../../versions/version-requirements.ts';
@@ -241,17 +242,11 @@ export async function readSettings(cluster: Cluster, nodes: readonly ClusterNode
 export function parseSettings(node: string, environment: string): NodeSettings {
   const settings = settingsOfTerms(environment);
   const read = (wanted: string) => settings.find(({ name }) => name === wanted)?.value ?? '';
-  // In {A, B}, A authenticates and only B authorises.
-  const authorisers = (value: string): readonly string[] => value.replace(/\{\s*\w+\s*,/g, '').match(/\w+/g) ?? [];
-  const backends = authorisers(read('rabbit.auth_backends')).flatMap((backend) =>
-    backend === 'rabbit_auth_backend_cache'
-      ? [backend, ...authorisers(read('rabbitmq_auth_backend_cache.cached_backend'))]
-      : [backend],
-  );
+  const backends = authBackends(settings).flatMap(({ authorisers }) => authorisers);
   if (backends.length === 0) return { node, problem: 'its environment does not show auth_backends' };
   return {
     node,
-    externalAuthorisation: backends.filter((backend) => !backend.startsWith('rabbit_auth_backend_internal')),
+    externalAuthorisation: backends.filter((backend) => !isInternalBackend(backend)),
     relaxedCheck: read(relaxedCheckKey) === 'true',
     permitsGlobalQos: permitOf(settings, 'global_qos'),
     defaultPolicies: read('rabbit.default_policies'),
