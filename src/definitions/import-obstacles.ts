@@ -33,7 +33,8 @@ export function findObstacles(current: DefinedObjects, file: DefinedObjects, bro
   const obstacleAt = (index: number): Obstacle => {
     const object = file.at(index);
     const { kind, record, vhost } = object;
-    if (kindSpecs[kind].kept && file.indexIn(current, index) !== -1) return { object, refusals: [] };
+    if (kindSpecs[kind].kept && file.indexIn(current, index) !== -1 && !hasBlankKey(object))
+      return { object, refusals: [] };
     // An import takes the type of a queue from its arguments or its virtual host, never from the field `type`.
     const typed =
       kind === 'queues'
@@ -76,6 +77,10 @@ export function findObstacles(current: DefinedObjects, file: DefinedObjects, bro
     excludes: (index) => effectOf[index] === 'refused' || effectOf[index] === 'skipped',
   };
 }
+
+/** Our comparison takes these for an empty routing key or table, but to the server they are another binding. */
+const hasBlankKey = ({ kind, record }: DefinedObject): boolean =>
+  kind === 'bindings' && (record.routing_key === undefined || record.routing_key === null || record.arguments === null);
 
 /** The export runs on the other cluster, so this is no command with the options of this one. */
 const withTransformation = (refusal: Refusal): Refusal =>

@@ -59,3 +59,17 @@ it('reports only the conflict after an import, because a password cannot be comp
     'policy p in / is missing after the import',
   ]);
 });
+
+it.each([
+  [{ routing_key: undefined }, '', 'the field routing_key is missing'],
+  [{ routing_key: null }, '', 'routing_key'],
+  [{ arguments: null }, '', 'arguments'],
+  // Mnesia keeps a topic binding that it has refused, and exports a missing key as null.
+  [{ routing_key: null }, null, 'routing_key'],
+])('refuses a topic binding with %o beside one with the key %o', (slip, key, problem) => {
+  const binding = { vhost: '/', source: 'amq.topic', destination: 'q', destination_type: 'queue', arguments: {} };
+  const withBinding = (fields: object) =>
+    read({ vhosts: [{ name: '/' }], queues: [queue('q')], bindings: [{ ...binding, routing_key: '', ...fields }] });
+  const { refused } = findObstacles(withBinding({ routing_key: key }), withBinding(slip), { version: '3.13.7' });
+  expect([...refused].map(({ refusals }) => refusals[0]?.problem)).toEqual([expect.stringContaining(problem)]);
+});

@@ -85,7 +85,8 @@ function slipTests(lab: () => Lab): void {
       const isBroken = (await exported(kind).catch(() => undefined)) === undefined;
       if (isBroken) await host.reset();
       // Even refused limits can stay, keep the virtual host from being deleted, and make every new queue fail.
-      if (isBroken || title.startsWith('parameters/limits')) await moveOn(number);
+      // Mnesia keeps a refused topic binding, and then accepts the same slip.
+      if (isBroken || /^(parameters\/limits|bindings\/topic routing_key)/.test(title)) await moveOn(number);
     }
     expect(wrong).toEqual([]);
     expect(unsure).toBeLessThan(count / 6);
