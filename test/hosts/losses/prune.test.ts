@@ -195,9 +195,8 @@ withLab('trixie', 'one file describes one team', (lab) => {
 
   test('nothing is pruned while a node is down', async () => {
     const { team, names, prune, expectOthersUntouched } = await open('team-down');
-    const local = { ...classic, 'x-queue-leader-locator': 'client-local' };
-    await asAdministrator(lab(), host(3))('PUT', 'queues/team-down/far', { durable: true, arguments: local });
-    await team.fill('far', 2, local);
+    await asAdministrator(lab(), host(3))('PUT', 'queues/team-down/far', { durable: true, arguments: classic });
+    await team.fill('far', 2, classic);
     await team.fill('raft', 0, quorum);
     await host(3).killBroker();
     try {
