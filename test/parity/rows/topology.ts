@@ -1,9 +1,14 @@
-import { bindingColumns, exchangeColumns } from '../../../src/lists/columns/exchanges-and-bindings.ts';
+import {
+  bindingColumns,
+  exchangeColumns,
+  ownExchangeColumns,
+} from '../../../src/lists/columns/exchanges-and-bindings.ts';
 import { awkward } from '../fixture-definitions.ts';
 import type { Row } from '../row.ts';
 
 const formatters = ['table', 'csv', 'json', 'json_stream', 'erlang', 'string', 'inspect'];
-const without = (columns: object, lost: string) => Object.keys(columns).filter((column) => column !== lost);
+const without = (columns: object, lost: string) =>
+  Object.keys(columns).filter((column) => column !== lost && !(column in ownExchangeColumns));
 
 const exchanges = (...words: string[]): Row => ({ argv: ['list_exchanges', '-p', awkward.vhost, ...words] });
 const bindings = (...words: string[]): Row => ({ argv: ['list_bindings', '-p', awkward.vhost, ...words] });
