@@ -82,7 +82,7 @@ function reachLines({ outcome, queues, possible_queues: possible, exchanges, hop
   return lines;
 }
 
-function routerLines({ router, hops }: Route, vhost: string, paint: Paint): readonly string[] {
+function routerLines({ router, hops, exchanges }: Route, vhost: string, paint: Paint): readonly string[] {
   if (router.node === null) return [visible(`was not asked: ${router.not_asked_because}`)];
   if (!hops.some(isFault)) return [`${router.node} confirms this route`];
   const verdict = paint(`${router.node} does not route as its bindings say.`, 'bad');
@@ -96,8 +96,11 @@ function routerLines({ router, hops }: Route, vhost: string, paint: Paint): read
     'routing-key': broken.routing_key || undefined,
     arguments: Object.keys(broken.arguments ?? {}).length === 0 ? undefined : printJson(broken.arguments),
   };
+  const isAutoDelete = exchanges.some(({ name, auto_delete }) => name === broken.source && auto_delete);
+  const warning = `Exchange ${shownName(broken.source)} is deleted with its last binding, so first make sure that it has another.`;
   return [
     verdict,
+    ...(isAutoDelete ? [paint(warning, 'warn')] : []),
     'Delete each binding that does not route, and declare it again:',
     visible(commandToType('delete_binding', [], options)),
     visible(commandToType('declare_binding', [], options)),

@@ -97,7 +97,7 @@ const route = object({
   headers: table,
   outcome: text,
   ...each(texts, 'queues possible_queues'),
-  exchanges: objects({ ...each(text, 'name type'), ...each(boolean, 'exists internal predictable') }),
+  exchanges: objects({ ...each(text, 'name type'), ...each(boolean, 'exists internal auto_delete predictable') }),
   hops: objects({ ...binding, ...each(text, 'via state') }),
   nearest_bindings: objects(binding),
   router: object(each(text, 'node not_asked_because')),

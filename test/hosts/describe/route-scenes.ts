@@ -147,10 +147,11 @@ export async function brokenBinding(stage: Stage): Promise<void> {
   const { channel, run } = stage;
   const among = ['missing-from-index', 'rest'];
   await channel.assertExchange('unrouted', 'fanout');
-  await channel.assertExchange('events', 'topic', { alternateExchange: 'unrouted' });
+  await channel.assertExchange('events', 'topic', { alternateExchange: 'unrouted', autoDelete: true });
   for (const queue of among) await channel.assertQueue(queue);
   await channel.bindQueue('rest', 'unrouted', '');
   await channel.bindQueue('missing-from-index', 'events', 'order.#');
+  await channel.bindQueue('rest', 'events', 'invoice.#');
   await removeFromIndex(stage, 'missing-from-index');
   const look = ['describe-exchange', 'events', '--routing-key', 'order.paid'];
   expect(await reachedBy(stage, among, 'events', 'order.paid')).toEqual(['rest']);
@@ -161,6 +162,7 @@ export async function brokenBinding(stage: Stage): Promise<void> {
   });
   const { stdout } = await run(...look);
   expect(stdout).toContain('events → queue missing-from-index with key order.# is listed, but does not route');
+  expect(stdout).toContain('Exchange events is deleted with its last binding');
   const advised = [...stdout.matchAll(/ (\w+_binding) -p \S+ (.*)/g)];
   expect(advised.map(([, command]) => command)).toEqual(['delete_binding', 'declare_binding']);
   for (const [, command = '', options = ''] of advised)
