@@ -16,7 +16,8 @@ const [maxDepth, maxStructure] = [1000, 4 * 2 ** 20];
 /** Where a message was read. A line has these facts for its reader; loading ignores them. */
 export interface Origin {
   readonly vhost: string;
-  readonly queue: string;
+  /** Absent for a message that was seen at an exchange. */
+  readonly queue?: string;
   readonly redelivered?: boolean | undefined;
   readonly deliveryCount?: number | undefined;
   readonly offset?: number | undefined;

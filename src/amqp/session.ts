@@ -156,10 +156,15 @@ export class AmqpSession {
   }
 
   /** Declares a durable queue of this type, or with `exclusive` a classic one that ends with the connection. */
-  async declare(queue: string, type: string): Promise<void> {
+  async declare(queue: string, type: string, more: object = {}): Promise<void> {
     const exclusive = type === 'exclusive';
-    const options = { exclusive, durable: !exclusive, arguments: { 'x-queue-type': exclusive ? 'classic' : type } };
-    await this.#call((channel) => channel.assertQueue(queue, options));
+    const args = { 'x-queue-type': exclusive ? 'classic' : type, ...more };
+    await this.#call((channel) => channel.assertQueue(queue, { exclusive, durable: !exclusive, arguments: args }));
+  }
+
+  /** HTTP cannot change the bindings of an exclusive queue. */
+  async setBinding(queue: string, exchange: string, key: string, args: object, isBound: boolean): Promise<void> {
+    await this.#call((channel) => channel[isBound ? 'bindQueue' : 'unbindQueue'](queue, exchange, key, args));
   }
 
   /** Asks the queue itself, not the statistics. */

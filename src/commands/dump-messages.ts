@@ -2,7 +2,19 @@ import type { Dump } from '../amqp/dump.ts';
 import { type MessageFilter, messageFilter } from '../amqp/message-filter.ts';
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
-import { flag, integer, option, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.ts';
+import { checkFollowFlags, followFlags, followHelp } from '../cli/flags/follow.ts';
+import {
+  flag,
+  integer,
+  option,
+  optional,
+  overriddenBy,
+  parsedOption,
+  parsePositiveInteger,
+  requireArgument,
+  text,
+  vhost,
+} from '../cli/flags/input.ts';
 import { amqpUrl, messageConditions, searchHelp } from '../cli/flags/queues.ts';
 import { allowMessageLoss } from '../cli/flags/scripts.ts';
 import { UsageError } from '../errors.ts';
@@ -14,10 +26,11 @@ import type { Loss } from '../queues/loss.ts';
 
 export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   static override readonly section = 'queues_and_messages';
-  static override summary = 'Writes the messages of a queue or stream to a file or stdout, one JSON object per line';
+  static override summary =
+    'Writes the messages of a queue, stream or exchange to a file or stdout, one JSON object per line';
   static override description =
     'Without --remove, consumers get none of the dumped messages until the command ends. The messages then return marked as redelivered, which before 4.3 counts against the delivery limit of a quorum queue. The command refuses if a message would pass that limit, or if it cannot ask the node tool about that. With --remove, the file is their only copy, and `load-messages` publishes them again. A dump lacks the messages that consumers hold and those that are delayed. It then exits with 69, unless it has reached --limit. `describe-queue` shows how many there are.' +
-    `\n\n${searchHelp}`;
+    `\n\n${searchHelp}\n\n${followHelp}`;
   static override needs: Needs = {
     via: 'cluster',
     tag: 'management',
@@ -29,15 +42,16 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   static override stopsGracefully = true;
   static override searches = true as const;
   static override readonly formatter = 'string';
-  static override args = { queue: text('name of the queue') };
+  static override args = { queue: optional(text('name of the queue; omit it with --exchange')) };
   static override flags = {
     vhost,
     file: option('new file to write; if omitted, stdout'),
-    remove: flag('remove each message from the queue once it is on disk; needs --file'),
+    remove: overriddenBy('exchange', flag('remove each message from the queue once it is on disk; needs --file')),
     filter: messageConditions,
     limit: parsedOption('maximum number of messages', parsePositiveInteger),
-    offset: integer('for a stream: the offset to start at; by default, the first', undefined),
+    offset: overriddenBy('exchange', integer('for a stream: the offset to start at; by default, the first', undefined)),
     'allow-inexact': flag('with --remove: also remove messages that load-messages cannot publish exactly'),
+    ...followFlags,
     ...allowMessageLoss,
     'amqp-url': amqpUrl,
   };
@@ -45,11 +59,13 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     'rabbitctl dump-messages orders.dlq -p shop --remove --file dead.ndjson',
     "rabbitctl dump-messages orders.dlq -p shop --limit 100 | jq '.properties.headers'",
     'rabbitctl dump-messages orders.dlq --filter headers.tenant=acme --filter reason=expired --dry-run',
+    'rabbitctl dump-messages -p shop --exchange events --follow | jq .',
   ];
 
   override validate(): void {
     const { remove, offset = 0, output, filter } = this.flags;
     messageFilter(filter);
+    checkFollowFlags(this.args.queue, this.flags);
     if (offset < 0 || !Number.isSafeInteger(offset)) throw new UsageError('--offset must be from 0 to 2^53 - 1');
     if (this.#file !== undefined) return;
     if (remove)
@@ -63,11 +79,12 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   }
 
   override async sideEffects(): Promise<readonly Loss[]> {
+    if (this.flags.follow) return [];
     const { vhost, limit, remove: removes, 'allow-inexact': allowsInexact } = this.flags;
     const { dumpLosses } = await import('../amqp/dump-losses.ts');
     return dumpLosses(this.cluster, {
       vhost,
-      queue: this.args.queue,
+      queue: this.#queue,
       removes,
       limit,
       allowsInexact,
@@ -76,9 +93,10 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   }
 
   async run(): Promise<Result> {
-    const { args, flags, outputFormat } = this.context;
+    const { flags, outputFormat } = this.context;
+    if (flags.exchange !== undefined) return this.#follow(flags.exchange);
     const { vhost, limit, offset } = flags;
-    const [queue, file] = [args.queue, this.#file];
+    const [queue, file] = [this.#queue, this.#file];
     const options = { removes: flags.remove, allowsInexact: flags['allow-inexact'], amqpUrl: flags['amqp-url'] };
     const isQuiet = flags.quiet || flags.silent || outputFormat !== 'text';
     const { Dump } = await import('../amqp/dump.ts');
@@ -98,6 +116,27 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     for await (const _ of dump.run());
     this.context.note(`The command would ${this.flags.remove ? 'move' : 'copy'} ${counted(dump.written, 'message')}.`);
     return nothing;
+  }
+
+  async #follow(exchange: string): Promise<Result> {
+    const { vhost, limit, quiet, silent, 'routing-key': routingKey = '#', 'amqp-url': amqpUrl } = this.flags;
+    if (this.flags['dry-run']) return nothing;
+    const { liveExchange } = await import('../describe/live-exchange.ts');
+    const request = {
+      vhost,
+      exchange,
+      routingKey,
+      limit,
+      amqpUrl,
+      file: this.#file,
+      filter: this.#filter,
+      isQuiet: quiet || silent,
+    };
+    return { kind: 'bytes', chunks: liveExchange(request, this.context) };
+  }
+
+  get #queue(): string {
+    return requireArgument(this.args.queue, 'queue');
   }
 
   get #filter(): MessageFilter | undefined {

@@ -8,10 +8,15 @@ import { shownName, visible, visibleLines } from '../format/visible.ts';
 import { formatBytes } from '../watch/format-numbers.ts';
 
 /** The bytes of a body that a terminal shows by default. */
-const usualBytes = 16 * 1024;
+export const usualBytes = 16 * 1024;
 
 /** Formats each message of `get_messages` as a block for a terminal. `showsAll` lifts the limit for bodies. */
-export const messageBlocks = (messages: readonly Message[], showsAll: boolean, layout: Layout): readonly string[] =>
+export const messageBlocks = (
+  messages: readonly Message[],
+  showsAll: boolean,
+  layout: Pick<Layout, 'paint' | 'width'>,
+  heading = (at: number) => `Message ${at + 1} of ${messages.length}`,
+): readonly string[] =>
   messages.map((message, at) => {
     const { exchange = '', routing_key: key = '', message_count: left, redelivered } = message;
     const { headers, ...properties } = asRecord(message.properties);
@@ -35,7 +40,7 @@ export const messageBlocks = (messages: readonly Message[], showsAll: boolean, l
       ...(redelivered ? ['redelivered'] : []),
       ...(left === undefined ? [] : [`${left} more in the queue`]),
     ];
-    const title = [layout.paint(`Message ${at + 1} of ${messages.length}`, 'title'), ...facts].join(', ');
+    const title = [layout.paint(heading(at), 'title'), ...facts].join(', ');
     const { size, body } = bodyOf(message, showsAll ? Number.POSITIVE_INFINITY : usualBytes);
     const indented = body === '' ? '' : `${visibleLines(body).replace(/^/gm, '    ')}\n`;
     return `${at === 0 ? '' : '\n'}${title}\n${[...fields, ['body', size]].map(line).join('')}${indented}`;

@@ -210,7 +210,12 @@ function messageLines(): Line[] {
   const filled = (count: number) => `${empty}; ${client('publish', count)}`;
   const relay = 'FROM_URL=$AMQP_URL TO_URL=$AMQP_URL node "$BENCH/bare-relay.mjs" 201';
   const file = `printf '{"version":1,"properties":{"delivery_mode":2},"payload":"%0256d"}\\n' {1..10000} > 10000.ndjson`;
+  // The publisher begins once the measured program has bound its queue.
+  const feed = `until ${get('exchanges/shop/amq.fanout/bindings/source')} | grep -q follow; do sleep 0.02; done; EXCHANGE=amq.fanout ${client('publish', 10_000)}`;
+  const fed = `${empty}; ${send('POST', 'bindings/shop/e/amq.fanout/q/q')}; ${quoteWords(['timeout', '20', 'bash', '-c', feed])} >/dev/null 2>&1 &`;
+  const follow = 'dump-messages -p shop --exchange amq.fanout --follow --limit 10000';
   return [
+    own(follow, `EXCHANGE=amq.fanout ${client('follow', 10_000)}`, { before: fed }),
     own('load-messages 10000.ndjson -p shop --to q', client('publish', 10_000), { before: `${empty}; ${file}` }),
     own('dump-messages q -p shop --remove --file out', client('consume', 10_000), { before: filled(10_000) }),
     own('get_messages q -p shop --filter headers.tenant=b', client('consume', 100_000), { before: filled(100_000) }),

@@ -64,7 +64,7 @@ const named = (vhost: string) => {
 
 /** These examples would cost a bystander its messages, and must say so. */
 const refused =
-  /clear_policy|set_operator_policy|--exchange events| (stop|stop_app|shutdown)$|(restart|stop)-node rabbit|(rolling-restart|stop-cluster)$|--cold --yes/;
+  /clear_policy|set_operator_policy|--exchange events(?!.* --follow)| (stop|stop_app|shutdown)$|(restart|stop)-node rabbit|(rolling-restart|stop-cluster)$|--cold --yes/;
 
 withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their messages', (lab) => {
   let operator: Operator;
@@ -157,8 +157,9 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
   test.each(lines)('%s', { timeout: 600_000 }, async (line) => {
     if (/ (clear|delete)_(?!vhost)|purge_queue/.test(line)) await declareNamed();
     const start = `cd '${operator.home}'; SECRET=s3cret; jq() { cat "$3"; }; zcat() { cat backup.json; }; exec </dev/null;`;
+    const endless = line.includes('--follow') ? 'timeout 5 ' : '';
     const type = (options: string) =>
-      operator.shell(`${start} ${forLab(line).replace(/\brabbitctl\b/, `"$@"${options}`)}`, 500);
+      operator.shell(`${start} ${forLab(line).replace(/\brabbitctl\b/, `${endless}"$@"${options}`)}`, 500);
     let ran = await type('');
     // --yes changes nothing for a command that has succeeded without it.
     if (ran.code !== 0 && !line.includes('--yes')) ran = await type(' --yes');
