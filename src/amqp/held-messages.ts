@@ -125,7 +125,7 @@ export class HeldMessages {
     const session = this.#session;
     const { name, type, deliveryLimit } = this.#queue;
     await this.#open?.return();
-    let { ready } = await session.count(name);
+    let { ready, consumers } = await session.count(name);
     // Only the close puts them in front of the unread ones.
     if (type === 'quorum' && deliveryLimit === undefined && ready > 0) return;
     // One nack for the messages of several consumers would reach a quorum queue in any order.
@@ -134,19 +134,28 @@ export class HeldMessages {
       slices([...tags], shuffles ? 32 : tags.size).map((slice) => ({ last: slice.at(-1) ?? 0, size: slice.length })),
     );
     let patience = 100;
+    const awaitReady = async () => {
+      // If other consumers take the messages, the count is never reached, and the order does not matter.
+      for (let most = 0; ; await setTimeout(20)) {
+        const now = (await session.count(name)).ready;
+        if (patience > 0) patience = now > most || now >= ready ? 100 : patience - 1;
+        if (now >= ready || patience === 0) return;
+        most = Math.max(most, now);
+      }
+    };
     // A channel mixes the nacks that it has to defer, which are those beyond 32.
     for (const round of slices(nacks, shuffles ? 16 : 1)) {
       for (const { last, size } of round) {
         session.requeue(last, true);
         ready += size;
       }
-      // If other consumers take the messages, the count is never reached, and the order does not matter.
-      while ((await session.count(name)).ready < ready && --patience > 0) await setTimeout(20);
-      if (patience > 0) patience = 100;
+      await awaitReady();
     }
     session.requeue(0, true);
+    // A classic queue answers before it has requeued, so the next search would miss messages.
+    if (type === 'classic') ready += this.#batches.reduce((sum, { size }) => sum + size, 0);
     // A channel that closes drops what it has not yet passed to a quorum queue.
-    await session.count(name);
+    await (type === 'classic' && consumers > 0 ? session.count(name) : awaitReady());
   }
 
   /** Since 4.3, a quorum queue takes overdue messages back in silence, and would deliver them to this reader again. */
