@@ -3,11 +3,11 @@
 import { isUtf8 } from 'node:buffer';
 import type { AckMode, Message } from '../api/messages.ts';
 import { CheckFailed, CliError, DataError, type ReportGap, Unavailable } from '../errors.ts';
-import { commandToType } from '../text/advice.ts';
+import { commandToType, lines } from '../text/advice.ts';
 import { findQueue } from './find-queue.ts';
 import { MemoryGuard } from './memory-guard.ts';
 import { openAmqp } from './open.ts';
-import { type ReadContext, Search, type SearchRequest } from './search.ts';
+import { type ReadContext, Search, type SearchRequest, strandedAdvice } from './search.ts';
 import type { Delivery } from './session.ts';
 
 interface FindRequest extends Omit<SearchRequest, 'removes'> {
@@ -51,7 +51,10 @@ export async function findMessages(
   if (removes && !isClosed)
     reportGap(new Unavailable('the broker did not confirm the removal, so the messages may still be in the queue'));
   const isCut = search.matched === limit;
-  if (search.unseen !== undefined && !isCut) reportGap(new CheckFailed(search.unseen, { hint: unseenAdvice }));
+  if (search.unseen !== undefined && !isCut)
+    reportGap(
+      new CheckFailed(search.unseen, { hint: lines(definition.type === 'quorum' && strandedAdvice(), unseenAdvice) }),
+    );
   const more = isCut && search.searched < search.ready ? ' A higher --count searches further.' : '';
   if (!request.isQuiet || !ackMode) note(search.summary + more);
   return found.map((delivery) => asFetched(delivery, search.ready));

@@ -179,5 +179,9 @@ export function progressNotes(note: ((line: string) => void) | undefined, total?
 export const searchInParts = (vhost: string, queue: string, fitting: number): string =>
   `To search it in parts, move its first messages to another queue: ${commandToType('move-messages', ['run', queue], { vhost, to: 'QUEUE', limit: String(Math.max(1, fitting)) })}`;
 
+/** Before 4.3, rabbit_fifo forgets to watch the cancelled consumers of an unreachable node. A new leader watches all. */
+export const strandedAdvice = (): string =>
+  `If a node failed during an earlier search, a quorum queue before 4.3 can keep the searched messages unacknowledged. Start that node, and then give the queue a new leader: ${commandToType('restart-node', ['LEADER'])}`;
+
 export const delayText = (queue: string): string =>
   `queue "${queue}" has a delayed retry for requeued messages, so it delays each message that a search reads`;

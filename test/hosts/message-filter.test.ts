@@ -169,17 +169,22 @@ withLab('trixie', '--filter selects messages and leaves the others as they were'
     child.kill(fault === 'kill' ? 'SIGKILL' : 'SIGSTOP');
     if (fault !== 'kill') {
       await host(0).killBroker();
-      onTestFinished(
-        async () =>
-          void (await host(0)
-            .startBroker()
-            .then(() => host(0).awaitBroker())),
-      );
+      onTestFinished(() => host(0).startBroker());
       child.kill('SIGCONT');
     }
     const [[code], ...output] = await ended;
     expect(code, output.join('')).toBe(fault === 'kill' ? null : 75);
-    await ends(0, 'move-messages resume');
+    const resumed = await operator.run(...words('move-messages resume'));
+    // A quorum queue can keep the messages for the failed node. The move must not take them for gone.
+    if (fault !== 'kill' && type === 'quorum' && resumed.code === 75) {
+      expect(resumed.stdout + resumed.stderr).toContain('restart-node LEADER');
+      await host(0).startBroker();
+      const transfer = `{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"${vhost}">>, queue, <<"${source}">>)),
+        {Name, _} = Leader = amqqueue:get_pid(Q), ra:transfer_leadership(Leader, {Name, '${host(2).node}'}).`;
+      await toolSays(host(1), 'eval', transfer);
+      await until('the messages', async () => (await count(source)) >= (total * 2) / 3);
+      await ends(0, 'move-messages resume');
+    } else expect(resumed.code, resumed.stdout + resumed.stderr).toBe(0);
     const moved = await take(target, total / 3, `${target}.rabbitctl`);
     expect([...new Set(moved)].toSorted((one, other) => one - other)).toEqual(range(total).filter(isAcme));
     const left = await take(source, (total * 2) / 3);

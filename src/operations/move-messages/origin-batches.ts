@@ -2,7 +2,7 @@
 import { withoutDeliveryCounts } from '../../amqp/added-headers.ts';
 import { disorderText, HeldMessages } from '../../amqp/held-messages.ts';
 import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.ts';
-import { describeTaken } from '../../amqp/search.ts';
+import { describeTaken, strandedAdvice } from '../../amqp/search.ts';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.ts';
 import { WayIn } from '../../amqp/way-in.ts';
 import { CheckFailed, TimedOut } from '../../errors.ts';
@@ -74,7 +74,12 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
     if (!(await held.secureOrder({ maySpendDeliveries: filter !== undefined })))
       run.engine.emit({ event: 'warning', message: disorderText(name) });
     if (taken && run.left > 0)
-      throw new CheckFailed(taken, { hint: 'Resume when the messages are ready again, or abort.' });
+      throw new CheckFailed(taken, {
+        hint: lines(
+          source.type === 'quorum' && strandedAdvice(),
+          'Resume when the messages are ready again, or abort.',
+        ),
+      });
   } catch (cause) {
     if (!(cause instanceof LowMemory)) throw cause;
     throw new CheckFailed(cause.message, {
