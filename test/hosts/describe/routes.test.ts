@@ -52,7 +52,7 @@ withLab('trixie', 'describe-exchange and publish_message --dry-run', (lab) => {
   test('puts nothing into a recent history', () => recentHistory(stage));
 
   test('passes names, keys and headers to the router as data', async () => {
-    const odd = `é ">>), halt(). %\\ '$x`;
+    const odd = `é ">>), node(). %\\ '$x`;
     await stage.channel.assertExchange(odd, 'direct');
     await stage.channel.assertQueue(odd);
     await stage.channel.bindQueue(odd, odd, odd);
