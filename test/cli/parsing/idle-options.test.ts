@@ -38,7 +38,9 @@ describe.each(commands)('$name', ({ name, definition }) => {
         expect(await refusalOf(name, action, typed(option, flag))).toContain(`no effect on ${name} ${action}\n`);
       if (flag.belongsTo) expect(await refusalOf(name, typed(option, flag))).toContain('has no effect without');
       for (const other of flag.overriddenBy ?? [])
-        expect(await refusalOf(name, typed(option, flag), `--${other}`)).toContain('has no effect together with');
+        expect(await refusalOf(name, typed(option, flag), typed(other, allFlags(definition)[other]))).toContain(
+          'has no effect together with',
+        );
       if (flag.type === 'option' && !flag.multiple && !flag.accumulates)
         expect(await refusalOf(name, typed(option, flag), typed(option, flag, '2'))).toMatch(/twice|no effect without/);
     }
