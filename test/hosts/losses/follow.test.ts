@@ -273,7 +273,7 @@ withLab('trixie', 'dump-messages --follow leaves the applications untouched', (l
     );
   });
 
-  test('if its node dies, publishers get every confirm, and the queue does not come back', async () => {
+  test('if its node dies, no message is lost, confirms resume, and the queue does not come back', async () => {
     const peer = bench.members[1] ?? expect.unreachable();
     const operator = new Operator(lab(), { hosts: [peer] });
     cleanUps.push(() => operator.leave());
@@ -281,7 +281,9 @@ withLab('trixie', 'dump-messages --follow leaves the applications untouched', (l
     const watcher = await follow('amq.fanout', { operator });
     let [sent, isOver] = [0, false];
     const publishing = (async () => {
-      for (; !isOver; sent += 10) await publish('amq.fanout', upTo(10).map(String));
+      // The broker refuses what the dead queue has not confirmed, although the other queue has it.
+      const allowNack = (error: Error) => expect(error.message).toBe('message nacked');
+      for (; !isOver; sent += 10) await publish('amq.fanout', upTo(10).map(String)).catch(allowNack);
     })();
     await until('a message', () => watcher.keys().length > 0);
     await peer.killBroker();
@@ -295,6 +297,7 @@ withLab('trixie', 'dump-messages --follow leaves the applications untouched', (l
     }
     await publishing;
     await queueEnds();
-    expect(await count('orders')).toBe(sent);
+    await publish('amq.fanout', ['last']);
+    expect(await count('orders')).toBe(sent + 1);
   });
 });
