@@ -11,6 +11,8 @@ import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
 export default class ListExchanges extends ListCommand<typeof ListExchanges> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists exchanges';
+  static override description =
+    'The rates count only what AMQP 0-9-1 and STOMP clients publish directly to an exchange. They are 0 for an exchange that gets only dead letters, or messages from other exchanges or protocols.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override wideColumns = 'name type durable auto_delete internal policy arguments';

@@ -91,7 +91,8 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     const asTool = invokedTool() !== undefined;
     const { filter = [] } = flags as ListOptions;
     const isDecisive = asTool || filter.some(({ column }) => column === 'consumers');
-    const confirms = isDecisive && names.includes('consumers');
+    // A question to the queues would reset their idle time.
+    const confirms = isDecisive && names.includes('consumers') && !names.some((name) => name.startsWith('idle_'));
     const fields = httpFields(confirms ? [...names, 'state'] : names, flags.online || flags.offline || flags.local);
     const listing = { vhost: flags.vhost, fields, asTool, timeout: 1000 * (settings.timeout.value ?? 60), reportGap };
     // The name of a group of shards is no queue's.

@@ -42,12 +42,11 @@ export async function currentConsumers(
   return countOf && queues.map(countOf);
 }
 
-/** Asks the queues whose statistics show no consumer, unless that would reset a listed idle time. They need `state` and `consumers`. */
+/** Asks the queues whose statistics show no consumer. They need `state` and `consumers`. */
 export async function* confirmingZeros(context: AskingContext, listed: Items<Queue>): Items<Queue> {
   const all = await collectItems(listed);
   const idle = all.filter(
-    ({ consumers, state, idle_since }) =>
-      !consumers && !idle_since && !['down', 'stopped', 'crashed'].includes(state ?? ''),
+    ({ consumers, state }) => !consumers && !['down', 'stopped', 'crashed'].includes(state ?? ''),
   );
   const counts = new Map((await currentConsumers(context, idle))?.map((count, at) => [idle[at], count]));
   yield all.map((queue) => (counts.has(queue) ? ({ ...queue, consumers: counts.get(queue) } as Queue) : queue));

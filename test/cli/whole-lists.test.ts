@@ -107,6 +107,11 @@ describe('a consumer that has just subscribed', () => {
     expect([stdout, calls.filter(({ tool }) => tool === 'rabbitmqctl').length]).toEqual(['other\tidle\t0\n', 1]);
   });
 
+  it('is not looked for beside an idle time, which the question would reset', async () => {
+    const line = 'list_queues name --filter consumers=0 --filter idle_seconds>7d';
+    expect(await ask(answers, line, onNode)).toMatchObject({ code: 0, calls: [] });
+  });
+
   it('costs a plain list no call', async () => {
     expect((await ask(answers, 'list_queues name consumers', onNode)).calls).toEqual([]);
   });
