@@ -89,6 +89,7 @@ export class Search {
         Object.assign(error, { hint: `${this.summary}\n${searchInParts(vhost, queue, this.searched)}` });
       throw error;
     }
+    if (this.matched < limit) this.unseen ??= describeShortRead(queue, this.searched, this.ready);
     if (!(await held.secureOrder({ maySpendDeliveries: true }))) note(`Warning: ${disorderText(queue)}.`);
   }
 
@@ -126,8 +127,8 @@ export class Search {
       isQuorum ? describeWithheld(cluster, vhost, name, signal, 'search') : undefined,
     ]);
     const facts = factsOf(queue, policies ? policyDefinitionOf(queue, policies, version) : {}, version);
-    this.unseen = (await describeTaken(this.#session, cluster, vhost, facts)) ?? withheld;
-    this.ready = (await countQueue(this.#session, cluster, vhost, queue)).ready;
+    const { ready, taken } = await countForSearch(this.#session, cluster, vhost, facts);
+    [this.ready, this.unseen] = [ready, taken ?? withheld];
     if (facts.delaysReturns) note(`Warning: ${delayText(name)}.`);
     const risk = await guard.risk(this.ready);
     if (risk !== undefined) {
@@ -143,25 +144,46 @@ export class Search {
   }
 }
 
-/** Says what other clients keep from a search. Call it before reading. Throws the errors of the session and the API. */
-export async function describeTaken(
+/** Counts the ready messages, and says what other clients keep from a search. Call it before reading. Throws like `countQueue`. */
+export async function countForSearch(
   session: AmqpSession,
   cluster: Cluster,
   vhost: string,
   { name, type }: Pick<QueueFacts, 'name' | 'type'>,
-): Promise<string | undefined> {
+): Promise<{ readonly ready: number; readonly taken?: string }> {
   for (const elapsed = stopwatch(); ; await systemClock.sleep(500)) {
-    const { ready, consumers } = await session.count(name);
+    const { ready, consumers } = await countQueue(session, cluster, vhost, { name, type });
     if (consumers > 0)
-      return `queue "${name}" has ${counted(consumers, 'consumer')}, and the search lacks the messages that they take or hold`;
+      return {
+        ready,
+        taken: `queue "${name}" has ${counted(consumers, 'consumer')}, and the search lacks the messages that they take or hold`,
+      };
     // A client can hold messages without a consumer, as another search does. The counts of a quorum queue are late.
-    const { messages = ready, messages_unacknowledged: held = 0 } = await getQueueCounts(cluster.api, vhost, name);
-    const taken = Math.min(held, messages - ready);
-    if (taken <= 0) return undefined;
-    if (type !== 'quorum' || elapsed() > quorumCountLagMs)
-      return `the search lacks ${counted(taken, 'message')} of queue "${name}" that another connection holds unacknowledged`;
+    const counts = await getQueueCounts(cluster.api, vhost, name);
+    const { messages, messages_ready: listed = ready, messages_unacknowledged: held } = counts;
+    const mayCatchUp = type === 'quorum' && elapsed() <= quorumCountLagMs;
+    if (messages === undefined || held === undefined) {
+      if (mayCatchUp) continue;
+      return {
+        ready,
+        taken: `queue "${name}" does not report its unacknowledged messages, so the search may lack some`,
+      };
+    }
+    const lacking = Math.min(held, messages - ready);
+    if (mayCatchUp && (lacking > 0 || listed > ready)) continue;
+    if (lacking <= 0) return { ready };
+    return {
+      ready,
+      taken: `the search lacks ${counted(lacking, 'message')} of queue "${name}" that another connection holds unacknowledged`,
+    };
   }
 }
+
+/** For a search that has not reached its limit. Undefined if it has read all that it counted. */
+export const describeShortRead = (queue: string, searched: number, ready: number): string | undefined =>
+  searched < ready
+    ? `the search got only ${searched} of ${counted(ready, 'message')} of queue "${queue}": another client took the rest, or they expired`
+    : undefined;
 
 /** Returns a function that writes a line every few seconds. */
 export function progressNotes(note: ((line: string) => void) | undefined, total?: number) {

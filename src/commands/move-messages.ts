@@ -19,7 +19,7 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override summary = 'Moves messages to another queue, or returns dead letters to their queues';
   static override description =
     'A message leaves its queue only after the target has confirmed it, so a fault can duplicate messages. Clients stay connected, and the consumers of the target get the messages at once. `abort` does not move them back. `plan` counts the messages and moves none.' +
-    `\n\n${searchHelp} The plan searches once, and the run again.`;
+    `\n\n${searchHelp} The plan searches once, and the run again. A search that has neither seen every message nor reached --limit blocks the move.`;
   static override needs: Needs = {
     via: 'cluster',
     tag: 'policymaker',

@@ -137,7 +137,23 @@ withLab('trixie', '--filter selects messages and leaves the others as they were'
       await ends(69, `${move(0)} --api-only`);
     }
     expect((await ends(69, move(0))).stdout).toMatch(/dead-letter\s+3\s+messages/);
+    if (hasFeature(version, 'requeue_counts_as_delivery')) {
+      await ends(0, 'get_messages tight --filter body.order.id=9');
+      for (const command of ['get_messages tight', 'dump-messages tight', 'move-messages tight --to wide'])
+        await ends(69, `${command} --filter body.order.id=0 --dry-run --allow-message-loss`);
+    }
     expect((await take('tight', 3)).toSorted()).toEqual([0, 1, 2]);
+  });
+
+  test('a move is blocked while another client holds a message, unless it reaches its limit', async () => {
+    await declare('busy', 'classic', 3);
+    await declare('calm', 'classic');
+    const own = await connection.createChannel();
+    await own.get('busy');
+    await ends(69, 'move-messages busy --to calm --filter body.order.id=0 --yes');
+    await ends(0, 'move-messages busy --to calm --filter body.order.id=1 --limit 1 --yes');
+    await own.close();
+    expect(await take('busy', 2)).toEqual([0, 2]);
   });
 
   test('a search that the memory of the broker stops is a partial answer', async () => {

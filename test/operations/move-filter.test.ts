@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
+import { MoveRun } from '../../src/operations/move-messages/move-run.ts';
 import { parseMoveInput } from '../../src/operations/move-messages/options.ts';
+import { unseenFindings } from '../../src/operations/move-messages/origin-plan.ts';
+import { planMove } from '../../src/operations/move-messages/plan.ts';
 import { MoveScene } from './move-scene.ts';
 
 const filter = ['body.order.id=4711'];
@@ -31,4 +34,35 @@ test.each([
   Object.assign(scene.dead, { type: 'quorum', arguments: args });
   const { verdicts } = await scene.plan({ filter });
   expect(JSON.stringify(verdicts.filter(({ level }) => level === 'blocker'))).toMatch(problem);
+});
+
+const optionsOf = (more: object) => parse('dead', { vhost: 'shop', 'state-timeout': {}, ...more }).options();
+
+test('a plan that would lose messages reads nothing, even with --allow-message-loss', async () => {
+  const scene = Object.assign(new MoveScene(), { spent: 2 });
+  Object.assign(scene.dead, { type: 'quorum', arguments: {} });
+  const options = optionsOf({ 'allow-message-loss': true });
+  const { verdicts } = await planMove(scene.cluster, { members: [] } as never, options, undefined, undefined, true);
+  expect(verdicts.filter(({ level }) => level === 'blocker')).toMatchObject([{ check: 'delivery-limit' }]);
+});
+
+test('after a fault, messages that have left the source do not count as moved', async () => {
+  const scene = new MoveScene();
+  const plan = { options: optionsOf({}), move: { messages: 1, targets: [{ queue: 'orders', messages: 1 }] } };
+  const run = new MoveRun(scene.engine(plan as never), 30);
+  await run.open();
+  await run.save({ batch: { size: 1, isSound: false } });
+  scene.dead.messages--;
+  await run.recount(1);
+  expect([run.left, run.progress.batch, run.progress.isEstimate]).toEqual([1, undefined, true]);
+});
+
+test.each([
+  [{ filter }, 'blocker'],
+  [{ filter, limit: 3 }, 'blocker'],
+  [{ filter, limit: 2 }, 'warning'],
+  [{}, 'warning'],
+])('with %j and two matches, unseen messages are a %s', (more, level) => {
+  const unseen = [{ level: 'warning', problem: 'a consumer holds one' } as const];
+  expect(unseenFindings({ vhost: '/', source: 'dead', ...more }, 2, unseen)).toMatchObject([{ level }]);
 });

@@ -5,6 +5,8 @@ import type { Cluster } from '../../src/cluster/cluster.ts';
 import type { LockRecord } from '../../src/cluster/stored-runs/lock-record.ts';
 import type { Member, QueryableMember } from '../../src/cluster/stored-runs/member.ts';
 import { hasTarget } from '../../src/machines/packages/package-manager.ts';
+import { readProgress } from '../../src/operations/move-messages/move-run.ts';
+import { readPausedMove } from '../../src/operations/move-messages/paused-moves.ts';
 import { moveMessages } from '../../src/operations/move-messages/procedure.ts';
 import { readRecords } from '../../src/operations/move-vhost/record.ts';
 import { readRecord, readScript } from '../../src/operations/rolling-restart/restart-record.ts';
@@ -208,4 +210,22 @@ it('reads the progress of a move to the origins', async () => {
   const { scene, id, plan } = pausedMove('move-to-origin');
   const { details } = await moveMessages.progress(scene.cluster, plan, id);
   expect(details?.join()).toMatch(/1000 of 2400 messages moved from dead to their origins, and up to 1000 more/);
+});
+
+it('keeps the filter of a move of version 4 in its journal, its stored plan and the paused moves', async () => {
+  const path = (name: string) => stored(`../filtered-move/${name}`);
+  const clusterOf = (file: string) => {
+    const parameters: { name: string }[] = JSON.parse(readFileSync(path(file), 'utf8'));
+    const api = fakeApi(Object.fromEntries(parameters.map((one) => [`GET global-parameters/${one.name}`, one])));
+    return { api, members: async () => [{ name: 'rabbit@mq1' }] } as unknown as Cluster;
+  };
+  const working = clusterOf('working.json');
+  const held = (await readClusterLock(working)).held as LockRecord;
+  const plans = [
+    unfinishedRun(path(''), specs['move-messages'], { cluster: 'lab', members: ['rabbit@mq1'] })?.plan,
+    await readStoredPlan(working, held),
+    (await readPausedMove(clusterOf('paused.json').api, held.run))?.plan,
+  ];
+  expect(plans.map((plan) => plan?.options.move?.filter)).toEqual(Array(3).fill(['body.t=0']));
+  expect(await readProgress(working.api, held.run)).toMatchObject({ moved: 0, batch: { size: 1000 } });
 });

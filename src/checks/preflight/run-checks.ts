@@ -238,7 +238,8 @@ export const runChecks = {
       'Blocks --to without --filter if the source could hold a message that is so large that a shovel would drop it.',
     memory: 'Blocks --to-origin and --filter if holding the messages could raise the memory alarm.',
     protocols: 'Blocks if the messages may have come over AMQP 1.0, and so would lose properties.',
-    'left-behind': 'Warns about messages that are not ready, such as delayed ones, and that therefore stay.',
+    'left-behind':
+      'Warns about messages that are not ready, such as delayed ones, and that therefore stay. Blocks if the search of --filter may lack matches.',
     retries: 'Warns about users who could not retry a moved message.',
     order: 'Warns if reading a quorum queue may have changed the order of its messages.',
   },

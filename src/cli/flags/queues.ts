@@ -31,7 +31,7 @@ export const messageConditions = repeatedOption(
 
 /** The part of the help that the commands with `messageConditions` share. */
 export const searchHelp =
-  'With --filter, the command searches the queue over AMQP. Consumers get none of the searched messages until it ends. It then requeues those that it leaves, marked as redelivered, and refuses beforehand if one would pass the delivery limit of a quorum queue. A classic queue keeps its order. So does a quorum queue, except after a kill, a lost connection or a search that stops early; messages that arrive meanwhile can come first if it has no delivery limit, and come last whatever their priority if it has one. A message that lacks a field meets no condition on it. --dry-run searches too, and counts the matches.';
+  'With --filter, the command searches the queue over AMQP. Consumers get none of the searched messages until it ends. It then requeues those that it leaves, marked as redelivered, and refuses beforehand if one would pass the delivery limit of a quorum queue. A classic queue keeps its order. So does a quorum queue, except after a kill, a lost connection or a search that stops early; messages that arrive meanwhile can come first if it has no delivery limit, and come last whatever their priority if it has one. A message that lacks a field meets no condition on it. --dry-run searches too, and counts the matches. If that search would lose a message, it reads nothing, even with --allow-message-loss.';
 
 /** A virtual host option shared by two commands. */
 export const defaultQueueType = option('queue type to use if a client specifies none: quorum, classic, stream');

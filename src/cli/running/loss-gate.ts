@@ -11,6 +11,7 @@ import {
 import { visible } from '../../format/visible.ts';
 import type { Loss } from '../../queues/loss.ts';
 import { andMore } from '../../text/first-few.ts';
+import { isSearch } from '../connecting/interruption.ts';
 import type { Invocation } from '../connecting/invocation.ts';
 import type { CommandInstance } from '../declaration/command.ts';
 import { usesPattern } from '../declaration/command-syntax.ts';
@@ -54,7 +55,10 @@ export async function acceptSideEffects(
   if (losses.length === 0) return;
   const list = describe(losses, flags['dry-run']);
   const problem = 'this command would cause losses as a side effect';
-  if (invocation.input.flags['allow-message-loss']) {
+  if (flags['dry-run'] && isSearch(invocation)) {
+    const reason = 'A dry run with --filter searches the queue too, so it stops here even with --allow-message-loss.';
+    throw new CheckFailed(problem, { hint: [...list, `${reason} Nothing was read.`].join('\n') });
+  } else if (invocation.input.flags['allow-message-loss']) {
     note(['Warning: --allow-message-loss accepts these losses:', ...list].join('\n'));
   } else if (interactive && !flags.yes && !flags['dry-run']) {
     if (!(await confirm([`Warning: ${problem}:`, ...list, 'Accept these losses?'].join('\n')))) throw notConfirmed();
@@ -72,9 +76,9 @@ function cannotJudge(error: unknown, httpError: unknown, apiOnly: boolean): erro
   return error instanceof CheckFailed;
 }
 
-/** Configuration management relies on what the node tools do. None of them has --pattern. */
+/** Configuration management relies on what the node tools do. None of them has --pattern or --filter. */
 const actsAsTool = ({ command, input }: Invocation): boolean =>
-  invokedTool() !== undefined && !usesPattern(command, input.flags);
+  invokedTool() !== undefined && !usesPattern(command, input.flags) && !isSearch({ command, input });
 
 function describe(losses: readonly Loss[], all: boolean): readonly string[] {
   const shown = all ? losses : losses.slice(0, 20);

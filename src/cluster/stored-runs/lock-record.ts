@@ -7,7 +7,7 @@ import { unpacked } from './packed-records.ts';
 import { changesMembers, commandOf, mayBeStopped, type RunKind, stopsNoNode } from './run-kind.ts';
 import type { PartOf } from './run-options.ts';
 import type { StateName } from './state-name.ts';
-import { checkStored, type StoredShape } from './stored-version.ts';
+import { checkStored, filteredPlanVersion, type StoredShape, storedVersion } from './stored-version.ts';
 
 /** The value of the global parameter `rabbitctl_lock`: the run, its owner and its progress. Holds no secrets. */
 export interface LockRecord {
@@ -143,11 +143,16 @@ export function parsePausedMoves(value: unknown): readonly { readonly lock: Lock
   if (value === undefined) return [];
   const origin = `global parameter ${pausedMovesParameter}`;
   const hint = `To forget the paused moves, which loses no message: ${commandToType('clear_global_parameter', [pausedMovesParameter])}`;
-  const check = <T>(stored: unknown, fields: StoredShape['fields']) => checkStored<T>(stored, { origin, hint, fields });
+  const check = <T>(stored: unknown, fields: StoredShape['fields'], newest = filteredPlanVersion) =>
+    checkStored<T>(stored, { origin, hint, fields, newest });
   const text = check<{ moves: string }>(unpacked(value, pausedMovesParameter), { moves: 'string' }).moves;
   return check<{ moves: unknown[] }>(`{"moves":${text}}`, { moves: 'array' })
     .moves.map(asRecord)
-    .map((move) => ({ ...move, lock: check<LockRecord>(move.lock, lockFields), plan: check(move.plan, planFields) }));
+    .map((move) => ({
+      ...move,
+      lock: check<LockRecord>(move.lock, lockFields, storedVersion),
+      plan: check(move.plan, planFields),
+    }));
 }
 
 /** `deploy on bastion (process 4711), since 12:03:41, last seen 12:05:02, at rabbit@mq2: drain`. */

@@ -4,6 +4,9 @@ import { asUnknown, DataError } from '../../errors.ts';
 /** The `version` of stored plans, locks and records. Raise it when an older rabbitctl would act wrongly on a new one. */
 export const storedVersion = 1;
 
+/** The version of a plan with --filter, wherever it is stored. An older rabbitctl would resume with all messages. */
+export const filteredPlanVersion = 4;
+
 /** A stored object is damaged, or a newer rabbitctl wrote it. */
 export class UnreadableRecord extends DataError {}
 

@@ -2,7 +2,7 @@ import { convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.ts';
 import { countQueue } from '../../amqp/count-queue.ts';
 import { HeldMessages } from '../../amqp/held-messages.ts';
 import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.ts';
-import { describeTaken, progressNotes, searchInParts } from '../../amqp/search.ts';
+import { countForSearch, describeShortRead, progressNotes, searchInParts } from '../../amqp/search.ts';
 import type { AmqpSession, Delivery } from '../../amqp/session.ts';
 import { fitsDefaultExchange } from '../../amqp/way-in.ts';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.ts';
@@ -60,8 +60,12 @@ export async function countOrigins(
   const held = new HeldMessages(session, source, guard, signal, facts.version);
   const tally = new Tally(facts);
   try {
-    const taken = filter && (await describeTaken(session, cluster, vhost, source));
-    const { ready } = await countQueue(session, cluster, vhost, queue);
+    const { ready, taken }: Awaited<ReturnType<typeof countForSearch>> = await (filter ? countForSearch : countQueue)(
+      session,
+      cluster,
+      vhost,
+      queue,
+    );
     const risk = await guard.risk(filter ? ready : Math.min(ready, limit));
     // A search may reach its limit early, and otherwise the guard stops it in time.
     if (risk?.fitting !== undefined && !(filter && limit < ready)) return refusal(risk.text, risk.fitting);
@@ -75,7 +79,8 @@ export async function countOrigins(
     }
     const keepsOrder = await held.secureOrder({ maySpendDeliveries: filter !== undefined });
     const memory = risk && risk.fitting === undefined ? [notChecked(risk.text)] : [];
-    return { tally, memory, keepsOrder, taken, atLimit: held.atLimit };
+    const short = filter && tally.found < limit ? describeShortRead(source.name, tally.searched, ready) : undefined;
+    return { tally, memory, keepsOrder, taken: taken ?? short, atLimit: held.atLimit };
   } catch (error) {
     if (!(error instanceof LowMemory)) throw error;
     return refusal(error.message, Math.floor((filter ? tally.searched : tally.found) / 2));

@@ -1,9 +1,17 @@
 import type { Result } from '../../format/result.ts';
+import type { ClusterProcedure } from '../../runs/engine/procedure.ts';
 import { type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.ts';
 import { lockOfNewMove, lockOfOpenMove } from './lock.ts';
 import { moveOptionsOf } from './move-run.ts';
 import type { parseMoveInput } from './options.ts';
+import { planMove } from './plan.ts';
+import { moveMessages } from './procedure.ts';
 import { moveMessagesSpec } from './spec.ts';
+
+const onlyPlanning: ClusterProcedure = {
+  ...moveMessages,
+  plan: (cluster, nodes, options, signal, note) => planMove(cluster, nodes, options, signal, note, true),
+};
 
 /** Passes a subcommand to the engine. Several moves can be open, so the command line decides which lock counts. */
 export function moveCommand(
@@ -15,5 +23,6 @@ export function moveCommand(
     action === 'plan' || action === 'run'
       ? lockOfNewMove(action, moveOptionsOf(options()))
       : lockOfOpenMove({ action, run, vhost, takesOver: context.flags['take-over'] });
-  return operation({ ...moveMessagesSpec, lock }, withArguments(context, { action, run }), options);
+  const spec = { ...moveMessagesSpec, lock, ...(action === 'plan' && { procedure: onlyPlanning }) };
+  return operation(spec, withArguments(context, { action, run }), options);
 }

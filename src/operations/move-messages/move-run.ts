@@ -20,7 +20,7 @@ export interface MoveProgress {
   readonly moved: number;
   /** The messages in the source and in each target when the run began. */
   readonly before: readonly { readonly queue: string; readonly messages: number }[];
-  /** After a fault, `moved` was derived from the length of the source. */
+  /** After a fault, `moved` was derived from the length of the source. With --filter, it may lack a batch. */
   readonly isEstimate?: boolean;
   /** The batch that may be under way. */
   readonly batch?: Batch | undefined;
@@ -160,7 +160,9 @@ export class MoveRun {
    * earlier batches may have been refused too, and a restart of its node makes a shovel move a second batch.
    */
   async recount(size: number, doubtful = 0): Promise<void> {
-    const { source } = this.options;
+    const { source, filter } = this.options;
+    // The length also falls when a message that does not match expires. The next search finds what has not moved.
+    if (filter) return this.save({ batch: undefined, isEstimate: true });
     if ((await this.queues(source))[0].type === 'quorum') await this.awaitCurrentCounts();
     const [{ counts }] = await this.queues(source);
     const { moved: before } = this.progress;

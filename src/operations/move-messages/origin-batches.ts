@@ -2,7 +2,7 @@
 import { withoutDeliveryCounts } from '../../amqp/added-headers.ts';
 import { disorderText, HeldMessages } from '../../amqp/held-messages.ts';
 import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.ts';
-import { describeTaken, strandedAdvice } from '../../amqp/search.ts';
+import { countForSearch, strandedAdvice } from '../../amqp/search.ts';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.ts';
 import { WayIn } from '../../amqp/way-in.ts';
 import { CheckFailed, TimedOut } from '../../errors.ts';
@@ -58,7 +58,7 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
   try {
     writer = await connect(cluster, vhost, signal);
     // After a fault, the broker may not have noticed yet that the earlier connection is gone.
-    const taken = filter && (await describeTaken(reader, cluster, vhost, source));
+    const taken = filter && (await countForSearch(reader, cluster, vhost, source)).taken;
     const sessions = { reader, writer, held, wayIn };
     for await (const batch of readBatches(run, sessions, source, facts)) {
       for (const queue of new Set(batch.map(({ origin }) => origin.queue))) {

@@ -38,6 +38,7 @@ export async function planOrigins(
   options: RunOptions,
   signal = new AbortController().signal,
   note?: (line: string) => void,
+  isOnlyPlan = false,
 ): Promise<Planned> {
   const wanted = moveOptionsOf(options);
   const { vhost, to, filter } = wanted;
@@ -50,7 +51,7 @@ export async function planOrigins(
   }
   const { rabbitmq } = await cluster.version();
   const deliveries = filter
-    ? await checkSearchLimit(cluster, options, source, 2)
+    ? await checkSearchLimit(cluster, options, source, 2, isOnlyPlan)
     : checkDeliveryLimit(options, source, rabbitmq);
   // Unlike a shovel, this move notices a message that no binding routes.
   const ofTarget = target ? [...checkQueue(target), ...checkTarget(source, target, false)] : [];
@@ -81,6 +82,10 @@ export async function planOrigins(
     return own.length === 0 ? [] : [{ queue, messages: total(own, 'messages'), bytes: total(own, 'bytes') }];
   });
   const messages = total(groups, 'messages');
+  const unseen: readonly RunFinding[] = [
+    ...(taken ? [{ level: 'warning', problem: taken } as const] : []),
+    ...(await checkWithheld(cluster.api, vhost, source)),
+  ];
   const width = Math.max(...[...groups, ...staying].map((row) => String(row.messages).length));
   const line = (count: number, text: string) => `  ${String(count).padStart(width)}  ${text}`;
   return {
@@ -124,8 +129,7 @@ export async function planOrigins(
         '',
       ),
       ...toVerdicts('memory', memory, ''),
-      ...toVerdicts('left-behind', taken ? [{ level: 'warning', problem: taken }] : [], ''),
-      ...toVerdicts('left-behind', await checkWithheld(cluster.api, wanted.vhost, source), ''),
+      ...toVerdicts('left-behind', unseenFindings(wanted, messages, unseen), ''),
       ...toVerdicts('order', keepsOrder ? [] : [{ level: 'warning', problem: disorderText(source.name) }], ''),
       ...toVerdicts('retries', await checkRetries(cluster.api, wanted.vhost, entered), ''),
       ...toVerdicts('protocols', messages > 0 ? await checkConverted(cluster, options, tally.fromAmqp10) : [], ''),
@@ -150,6 +154,14 @@ export async function planOrigins(
 
 const total = (groups: readonly Group[], key: 'messages' | 'bytes'): number =>
   groups.reduce((sum, group) => sum + group[key], 0);
+
+/** A search that has neither seen every message nor reached its limit may lack matches, so it blocks. */
+export function unseenFindings({ filter, limit }: MoveOptions, found: number, unseen: readonly RunFinding[]) {
+  if (!filter || found === limit) return unseen;
+  const part = found > 0 ? ` To move only the matches that were found, use --limit ${found}.` : '';
+  const advice = `More messages may match. Repeat the command when the queue has no consumers and all messages are ready.${part}`;
+  return unseen.map(({ problem }) => blocker(problem, advice));
+}
 
 function searchText({ vhost, source, filter = [] }: MoveOptions, { searched, found, staying }: Tally): string {
   const matches = staying.reduce((sum, { messages }) => sum + messages, found);

@@ -2,7 +2,7 @@ import type { ManagementApi } from '../../api/management-api.ts';
 import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.ts';
 import { type LockRecord, parsePausedMoves, pausedMovesParameter } from '../../cluster/stored-runs/lock-record.ts';
 import { putRecord } from '../../cluster/stored-runs/packed-records.ts';
-import { storedVersion } from '../../cluster/stored-runs/stored-version.ts';
+import { filteredPlanVersion, storedVersion } from '../../cluster/stored-runs/stored-version.ts';
 import type { MovePlan } from './options.ts';
 
 /** The values that a move had in its three global parameters when it paused. */
@@ -22,9 +22,10 @@ export const readPausedMove = async (api: ManagementApi, run: string): Promise<P
 /** Stores or removes the entry of a run. The caller must hold the cluster's lock. */
 export async function writePausedMove(api: ManagementApi, run: string, move: PausedMove | undefined): Promise<void> {
   const moves = [...(await readPausedMoves(api)).filter(({ lock }) => lock.run !== run), ...(move ? [move] : [])];
+  const version = moves.some(({ plan }) => plan.options.move?.filter) ? filteredPlanVersion : storedVersion;
   if (moves.length === 0) await deleteGlobalParameter(api, pausedMovesParameter);
   // As text, because brokers turn `{}` in a parameter into `[]`.
-  else await putRecord(api, pausedMovesParameter, { version: storedVersion, moves: JSON.stringify(moves) });
+  else await putRecord(api, pausedMovesParameter, { version, moves: JSON.stringify(moves) });
 }
 
 export const describePausedMove = ({ lock, plan: { options } }: PausedMove): string =>

@@ -37,7 +37,8 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
     ...queues
       .slice(1)
       .map((queue) => !queue.refuses && roomIn(queue, run.planned.meanBytes) === 0 && dropText(queue.name)),
-    run.left > 0 && `${counted(run.left, 'planned message')} could no longer be taken from ${name}.`,
+    run.left > 0 &&
+      `${counted(run.left, 'planned message')} could no longer be taken from ${name}.${isEstimate && run.options.filter ? ' The batch that a fault interrupted is not counted, and may have moved.' : ''}`,
     withheld > 0 &&
       `${name} keeps ${counted(withheld, 'message')} that it does not deliver now, such as delayed ones. Repeat the move when they are ready.`,
     surplus > 0 &&

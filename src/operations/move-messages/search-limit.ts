@@ -7,8 +7,9 @@ import { counted } from '../../format/prose.ts';
 import { isLowLimit, raiseLimitAdvice } from '../../queues/rules/delivery-limit.ts';
 import { countLastDeliveries, isEmpty } from '../../queues/rules/last-delivery.ts';
 import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
+import { lines } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
-import { riskOfLoss } from './checks.ts';
+import { allowsLoss, blocker, riskOfLoss } from './checks.ts';
 import { moveOptionsOf } from './move-run.ts';
 
 /** Asks the node whether this many searches could take a message past the source's delivery limit. Throws API errors. */
@@ -17,6 +18,7 @@ export async function checkSearchLimit(
   options: RunOptions,
   source: QueueFacts,
   searches: number,
+  isOnlyPlan = false,
 ): Promise<readonly RunFinding[]> {
   const { name: queue, deliveryLimit, definition } = source;
   if (!isLowLimit(deliveryLimit)) return [];
@@ -28,7 +30,10 @@ export async function checkSearchLimit(
   const spent = await countLastDeliveries(cluster, look);
   // Where a nack is free, the search of the plan shows the counts.
   if (spent === undefined && (!countsNacks || (await isEmpty(cluster, look)))) return [];
-  return spentFindings(options, source, rabbitmq, spent);
+  const findings = spentFindings(options, source, rabbitmq, spent);
+  if (!isOnlyPlan || !countsNacks || !allowsLoss(options)) return findings;
+  const reason = 'A plan or a dry run searches the queue too, so it stops here even with --allow-message-loss.';
+  return findings.map(({ problem, advice }) => blocker(problem, lines(reason, advice)));
 }
 
 /** `spent` messages have too few deliveries left. It is undefined if that is unknown. */

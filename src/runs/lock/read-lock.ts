@@ -13,14 +13,13 @@ import {
   planFields,
 } from '../../cluster/stored-runs/lock-record.ts';
 import { getRecord } from '../../cluster/stored-runs/packed-records.ts';
-import { checkStored } from '../../cluster/stored-runs/stored-version.ts';
+import { checkStored, filteredPlanVersion } from '../../cluster/stored-runs/stored-version.ts';
 import { type CliError, Unavailable } from '../../errors.ts';
 import { commandToType } from '../../text/advice.ts';
 import { discoverMembers } from '../reach/open-run-nodes.ts';
 import { ifUnreachable, mayBeUnreachable } from '../reach/unreachable.ts';
 import { currentPlan } from '../records/earlier-formats.ts';
 import type { Plan } from '../records/plan.ts';
-import { withheldVersion } from '../records/withheld-programs.ts';
 
 /** The cluster's members and its lock, if held. */
 export interface LockSnapshot {
@@ -100,7 +99,7 @@ export async function readStoredPlan(
     const plan = checkStored<Plan>(stored, {
       origin: `global parameter ${parameter}`,
       fields: planFields,
-      newest: withheldVersion,
+      newest: filteredPlanVersion,
       hint,
     });
     return currentPlan(plan);

@@ -15,7 +15,7 @@ import {
 } from '../../cluster/stored-runs/lock-record.ts';
 import { putRecord } from '../../cluster/stored-runs/packed-records.ts';
 import type { StateName } from '../../cluster/stored-runs/state-name.ts';
-import { storedVersion, UnreadableRecord } from '../../cluster/stored-runs/stored-version.ts';
+import { filteredPlanVersion, storedVersion, UnreadableRecord } from '../../cluster/stored-runs/stored-version.ts';
 import { CliError, Locked } from '../../errors.ts';
 import { commandToType } from '../../text/advice.ts';
 import type { Plan } from '../records/plan.ts';
@@ -102,7 +102,7 @@ export class RunLock {
     await this.#clock.sleep(500);
     await this.check();
     const { baseline: _, ...rest } = withholdPrograms(plan, this.#record.run);
-    const version = rest.withheld ? withheldVersion : storedVersion;
+    const version = rest.options.move?.filter ? filteredPlanVersion : rest.withheld ? withheldVersion : storedVersion;
     const storedPlan: PlanParameter = { ...rest, version, run: this.#record.run };
     const parameter = beside ? besidePlanParameter : this.#parameters.plan;
     await this.#ask((api) => putRecord(api, parameter, storedPlan));

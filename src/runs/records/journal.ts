@@ -6,7 +6,12 @@ import { type LockRecord, planFields } from '../../cluster/stored-runs/lock-reco
 import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { membershipStates, type NodeState, nodeStates } from '../../cluster/stored-runs/state-name.ts';
-import { checkStored, NewerRecord, storedVersion } from '../../cluster/stored-runs/stored-version.ts';
+import {
+  checkStored,
+  filteredPlanVersion,
+  NewerRecord,
+  storedVersion,
+} from '../../cluster/stored-runs/stored-version.ts';
 import { CheckFailed, DataError, FileError } from '../../errors.ts';
 import { homeDirectory } from '../../system/account.ts';
 import { fileError } from '../../system/file-error.ts';
@@ -36,10 +41,11 @@ export class Journal {
   constructor(state: string, run: string, plan: Plan) {
     this.directory = runDirectory(state, run);
     const journal = join(this.directory, journalFile);
+    const version = plan.options.move?.filter ? filteredPlanVersion : storedVersion;
     this.#file = withFileError(journal, () => {
       makePrivateDirectory(this.directory);
       if (!existsSync(join(this.directory, planFile)))
-        writeAtomically(join(this.directory, planFile), JSON.stringify({ ...plan, version: storedVersion }));
+        writeAtomically(join(this.directory, planFile), JSON.stringify({ ...plan, version }));
       const isTorn = existsSync(journal) && !/(^|\n)$/.test(readFileSync(journal, 'utf8'));
       const file = openSync(journal, 'a', 0o600);
       // A partial line left by a crash must not corrupt the next event.
@@ -92,6 +98,7 @@ function readRun(state: string, run: string): RecordedRun | undefined {
     const { version: _, ...plan } = checkStored<Plan & { version?: number }>(readFileSync(file, 'utf8'), {
       origin: file,
       fields: planFields,
+      newest: filteredPlanVersion,
       hint,
     });
     return { run, directory, plan: currentPlan(plan, directory), events: currentEvents(events, plan) };
