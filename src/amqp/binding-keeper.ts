@@ -1,9 +1,10 @@
 import type { ManagementApi } from '../api/management-api.ts';
 import { listPolicies } from '../api/policies.ts';
-import { listQueueRecords } from '../api/queues.ts';
+import { listQueueRecords, type Queue } from '../api/queues.ts';
 import { pause, stopwatch, systemClock } from '../async/clock.ts';
 import { allInOrder, mapSideBySide } from '../async/side-by-side.ts';
 import { CheckFailed, TimedOut } from '../errors.ts';
+import { mayHaveKey } from '../queues/rules/policy.ts';
 import { RouteReader } from '../queues/rules/route-reader.ts';
 import { hasFederationKey, type RoutingExchange } from '../queues/rules/routes.ts';
 import { commandToType, lines } from '../text/advice.ts';
@@ -33,8 +34,7 @@ export class BindingKeeper {
   readonly #api: ManagementApi;
   readonly #watched: Watched;
   readonly #queue: WatchQueue;
-  /** By queue, whether it ends with its client. */
-  readonly #isFleeting = new Map<string, boolean>();
+  #records = new Map<string | undefined, Queue>();
 
   constructor(api: ManagementApi, watched: Watched, queue: WatchQueue) {
     this.#api = api;
@@ -101,7 +101,9 @@ export class BindingKeeper {
       .filter((one) => one.destination_type === 'queue')
       .map(({ destination = '' }) => destination);
     const own = bindings.filter(({ destination }) => destination === this.#queue.name);
-    const found = watchBindings(routes, name, routingKey, await this.#fleeting(alternate === undefined ? [] : queues));
+    const mayExpire = mayHaveKey({ policies, operatorPolicies }, 'expires');
+    const fleeting = await this.#fleeting(alternate === undefined ? [] : queues, mayExpire);
+    const found = watchBindings(routes, name, routingKey, fleeting);
     if (found.copies.length > maxCopies)
       throw new CheckFailed(
         `exchange "${name}" has ${found.copies.length} different bindings, and rabbitctl copies at most ${maxCopies}`,
@@ -110,14 +112,14 @@ export class BindingKeeper {
     return { ...found, own, alternate, next: nextExchanges(exchange)[0] };
   }
 
-  /** A queue that the list lacks has just been deleted. */
-  async #fleeting(queues: readonly string[]): Promise<ReadonlySet<string>> {
-    if (queues.some((name) => !this.#isFleeting.has(name))) {
-      const all = await listQueueRecords(this.#api, this.#watched.vhost, ['exclusive', 'auto_delete']);
-      this.#isFleeting.clear();
-      for (const queue of all) this.#isFleeting.set(queue.name ?? '', Boolean(queue.exclusive || queue.auto_delete));
+  /** The queues that can end by themselves. One that the list lacks has just been deleted. */
+  async #fleeting(queues: readonly string[], mayExpire: (queue: Queue) => boolean): Promise<ReadonlySet<string>> {
+    if (queues.some((name) => !this.#records.has(name))) {
+      const all = await listQueueRecords(this.#api, this.#watched.vhost, ['exclusive', 'auto_delete', 'arguments']);
+      this.#records = new Map(all.map((queue) => [queue.name, queue]));
     }
-    return new Set(queues.filter((name) => this.#isFleeting.get(name) !== false));
+    const isFleeting = (queue?: Queue) => !queue || queue.exclusive || queue.auto_delete || mayExpire(queue);
+    return new Set(queues.filter((name) => isFleeting(this.#records.get(name))));
   }
 }
 
@@ -129,7 +131,7 @@ async function withLaterExchanges(reader: RouteReader, name: string, first: Rout
     level = (
       await mapSideBySide(names, async (one) => {
         const found = await reader.exchange(one);
-        if (found !== undefined) routes.set(one, found);
+        if (found !== undefined) routes.set(one, { ...found, isAutoDelete: Boolean(found.record.auto_delete) });
         return found === undefined ? [] : [...nextExchanges(found), ...(found.alternate ? [found.alternate] : [])];
       })
     ).flat();

@@ -22,7 +22,7 @@ const sharingTypes = ['x-consistent-hash', 'x-modulus-hash', 'x-random', 'x-loca
 /**
  * Chooses bindings that match only messages which reach a queue anyway, so that no alternate exchange loses a message and
  * no publisher a `mandatory` return. `wanted` is a topic pattern, which the copies may exceed. `fleeting` names the queues
- * that end with their client. Throws CheckFailed if the type of the exchange allows no copy.
+ * that can end by themselves. Throws CheckFailed if the type of the exchange allows no copy.
  */
 export function watchBindings(
   routes: Routes,
@@ -49,9 +49,13 @@ export function watchBindings(
     const args = type === 'headers' || isFederated ? (binding.arguments ?? {}) : {};
     const found = kind === 'queue' ? [keys] : reachingKeys(routes, destination, keys, [name]);
     const isWhole = found.includes(keys);
+    const isFleeting =
+      kind === 'queue' ? fleeting.has(destination) : alternate !== undefined && routes.get(destination)?.isAutoDelete;
     if (!Object.values(args).every(isPlain)) omit('has arguments whose types the HTTP API does not show');
-    else if (kind === 'queue' && fleeting.has(destination))
-      omit(`ends with its client, and a copy would then take messages from the alternate exchange "${alternate}"`);
+    else if (isFleeting)
+      omit(
+        `can vanish, because the ${kind} ${kind === 'queue' ? 'is exclusive, is auto-delete or may expire' : 'is auto-delete'}. A copy would then take messages from the alternate exchange "${alternate}"`,
+      );
     else {
       const safe = type === 'topic' ? (isWhole ? [keys] : found) : isWhole ? [type === 'direct' ? key : ''] : [];
       for (const part of safe)

@@ -47,6 +47,12 @@ it('omits the binding of a queue that ends with its client, unless a lasting que
   expect(chosen({ x }, '#', ['reply'])).toEqual({ keys: ['b'], omitted: 1 });
 });
 
+it('omits the binding of an auto-delete exchange, if an alternate exchange would get its messages', () => {
+  const [x, y] = [of('direct', toExchange('a', 'y')), { ...of('fanout', toQueue('')), isAutoDelete: true }];
+  expect(chosen({ x: { ...x, alternate: 'rest' }, y })).toEqual({ keys: [], omitted: 1 });
+  expect(chosen({ x, y })).toEqual({ keys: ['a'], omitted: 0 });
+});
+
 it.each([
   ['x-consistent-hash', 'would take messages'],
   ['x-random', 'would take messages'],

@@ -22,6 +22,7 @@ export interface RoutingExchange {
   readonly bindings: readonly Binding[];
   readonly alternate?: string | undefined;
   readonly isFederated?: boolean;
+  readonly isAutoDelete?: boolean;
 }
 
 /** Throws API errors. */
@@ -130,6 +131,9 @@ export const routingKeysOf = ({ routingKey, headers }: Omit<Envelope, 'exchange'
     Array.isArray(more) ? more.filter((key) => typeof key === 'string') : [],
   ),
 ];
+
+/** The exchange type of the plugin that holds messages back, and routes them later. */
+export const delayingType = 'x-delayed-message';
 
 export const predictableTypes: readonly string[] = ['direct', 'fanout', 'topic', 'headers'];
 

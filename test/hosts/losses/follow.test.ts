@@ -129,7 +129,7 @@ withLab('trixie', 'dump-messages --follow leaves the applications untouched', (l
     for (const [line, code, text] of [
       ['ring', 69, 'would take messages from the applications'],
       ['front', 69, 'could hide a mandatory return'],
-      ['replies', 69, 'ends with its client'],
+      ['replies', 69, 'can vanish, because the queue is exclusive'],
       ['replies --routing-key other', 69, 'would take messages from the alternate exchange "amq.fanout"'],
       ['absent', 65, 'There is no exchange "absent"'],
     ] as const)
@@ -204,8 +204,13 @@ withLab('trixie', 'dump-messages --follow leaves the applications untouched', (l
       definition: { 'federation-upstream': 'up' },
     });
     const { stdout } = await until('a link', async () => {
-      const status = await bench.host.ctl('federation_status');
-      return status.stdout.includes('orders') && status;
+      // Each node knows only its own links, and Debian's rabbitmqctl 4.0 does not find federation_status.
+      const status = await bench.host.ctl(
+        'eval',
+        '[proplists:get_value(queue, L) || N <- [node() | nodes()], L <- rpc:call(N, rabbit_federation_status, status, [])].',
+      );
+      if (!status.stdout.includes('orders')) throw new Error(status.stdout + status.stderr);
+      return status;
     });
     expect(stdout).not.toContain('rabbitctl-follow');
   });
