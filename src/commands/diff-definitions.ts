@@ -17,7 +17,7 @@ import {
 import { permissionKinds } from '../definitions/document.ts';
 import { jsonPieces, writePieces } from '../definitions/lazy-list.ts';
 import { isMadeAtBoot, ownObjectsAmong } from '../definitions/own-objects.ts';
-import { placeForComparison } from '../definitions/placement.ts';
+import { isCopy, placeForComparison } from '../definitions/placement.ts';
 import {
   type DefinitionsFile,
   type DefinitionsSource,
@@ -64,7 +64,9 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
   static override flags = {
     vhost: rabbitctlOnly(option('compare only this virtual host: its settings, objects, permissions and users', 'p')),
     'with-permissions': rabbitctlOnly(
-      flag('with -p: compare its permissions and topic permissions even if a file has no such list'),
+      flag(
+        'with -p: compare its permissions and topic permissions even if a file has no such list, or is the export of another virtual host',
+      ),
     ),
     'ignore-passwords': rabbitctlOnly(flag('ignore password hashes, which change each time a password is set')),
     ignore: rabbitctlOnly(option(`kinds to ignore, separated by commas: ${Object.keys(kinds).join(', ')}`)),
@@ -165,6 +167,14 @@ function undeclaredPermissions(
   if (flags['with-permissions']) {
     if (!lack || wanted.length === 0) return [];
     throw new DataError(lack, { hint: 'Omit --with-permissions, or export the virtual host again.' });
+  }
+  // An import into another name leaves them out too.
+  const copy = sides.some(({ content }) => content !== 'vhost') && sides.find((side) => isCopy(side, flags.vhost));
+  if (copy && !lack && wanted.length > 0) {
+    note(
+      `Permissions were skipped: ${copy.name} is not the export of this virtual host. To compare them anyway, add --with-permissions.`,
+    );
+    return wanted;
   }
   const open = wanted.filter((kind) => !sides.every((side) => declares(side, kind)));
   if (open.includes('permissions'))

@@ -6,12 +6,12 @@ import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags
 import { allowMessageLoss } from '../cli/flags/scripts.ts';
 import { invokedTool } from '../cli/process/program.ts';
 import { deserialiseError, openDefinitions } from '../definitions/definitions-file.ts';
-import { teamKinds, vhostKinds } from '../definitions/document.ts';
+import { permissionKinds, teamKinds, vhostKinds } from '../definitions/document.ts';
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.ts';
 import { importLosses } from '../definitions/import-losses.ts';
 import { explainFailedImport, verifyImport } from '../definitions/import-outcome.ts';
 import { JsonSyntaxError } from '../definitions/json-scanner.ts';
-import { type PlacedDefinitions, placeDefinitions } from '../definitions/placement.ts';
+import { isCopy, type PlacedDefinitions, placeDefinitions } from '../definitions/placement.ts';
 import { policyWritesOf } from '../definitions/policy-losses.ts';
 import {
   type DefinitionsFile,
@@ -21,7 +21,13 @@ import {
   requireDefinitions,
   unknownNameWarnings,
 } from '../definitions/read-definitions.ts';
-import { describeKeptQueueType, findVhost, vhostToImport, withoutLinks } from '../definitions/vhost-copy.ts';
+import {
+  describeKeptQueueType,
+  findVhost,
+  requireUsers,
+  vhostToImport,
+  withoutLinks,
+} from '../definitions/vhost-copy.ts';
 import { vhostPartOf } from '../definitions/vhost-export.ts';
 import { DataError, NotFound, Unavailable, UsageError } from '../errors.ts';
 import { counted } from '../format/prose.ts';
@@ -37,7 +43,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   static override readonly section = 'definitions';
   static override summary = 'Imports definitions from a file, or from stdin';
   static override description =
-    'Adds objects, and overwrites users, permissions, policies and parameters of the same name. The export of one virtual host creates it if it is missing. It stops before the import if a policy would drop messages of existing queues, or if a new shovel or upstream would take messages from elsewhere. From RabbitMQ 4.3.9 and 4.4.2, a changed permission closes the connections of its user to that virtual host. A failed import is not undone, and prunes nothing. --prune spares a queue that has or may have messages or consumers, with its bindings, policies and dead letter targets. It also spares exclusive and auto-delete objects, and the permissions of your user and of monitoring users. --dry-run shows what would change, and `export_definitions` saves the present state.';
+    'Adds objects, and overwrites users, permissions, policies and parameters of the same name. The export of one virtual host creates it if it is missing. If -p names another virtual host than the file does, permissions are imported only with --prune. It stops before the import if a policy would drop messages of existing queues, or if a new shovel or upstream would take messages from elsewhere. From RabbitMQ 4.3.9 and 4.4.2, a changed permission closes the connections of its user to that virtual host. A failed import is not undone, and prunes nothing. --prune spares a queue that has or may have messages or consumers, with its bindings, policies and dead letter targets. It also spares exclusive and auto-delete objects, x-delayed-message exchanges with the queues behind them, and the permissions of your user and of monitoring users. --dry-run shows what would change, and `export_definitions` saves the present state.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override mayEndLogin = true;
@@ -179,17 +185,21 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     version: string,
   ) {
     const { context } = this;
-    const { cluster, flags, outputFormat, note } = context;
+    const { cluster, flags, note } = context;
     if (placed?.vhost === undefined || parsed instanceof JsonSyntaxError) {
       if (flags.prune) throw new UsageError('--prune needs the export of one virtual host');
       return {};
     }
     const { vhost, objects } = placed;
-    const present = await findVhost(cluster.api, vhost);
+    // A dry run lists the missing users among its other obstacles.
+    const [present] = await Promise.all([
+      findVhost(cluster.api, vhost),
+      flags['dry-run'] || requireUsers(cluster.api, objects),
+    ]);
     if (present && !flags.prune) return { keptType: describeKeptQueueType(parsed, present) };
     const entry = vhostToImport(parsed, vhost, present);
     if (entry) objects.add('vhosts', entry);
-    if (!present && !flags['dry-run'] && !flags.quiet && !flags.silent && outputFormat === 'text')
+    if (!present && !flags['dry-run'] && !flags.quiet && !flags.silent)
       note(visible(`Virtual host "${vhost}" does not exist, so the import creates it.`));
     if (!flags.prune) return {};
     const { preparePrune } = await import('../changes/prune.ts');
@@ -258,7 +268,14 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         },
       );
     }
-    const placed = placeDefinitions(parsed, flags.vhost, teamKinds);
+    const omitsPermissions = !flags.prune && isCopy(parsed, flags.vhost);
+    const placed = placeDefinitions(parsed, flags.vhost, omitsPermissions ? vhostKinds : teamKinds);
+    if (omitsPermissions && permissionKinds.some((kind) => parsed.objects.ofKind(kind).length > 0))
+      note(
+        visible(
+          `The permissions in ${parsed.name} are not imported, because it is not the export of virtual host "${flags.vhost}". Grant access with set_permissions.`,
+        ),
+      );
     if (
       placed.vhost !== undefined &&
       flags.vhost === undefined &&

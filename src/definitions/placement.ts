@@ -25,6 +25,10 @@ export function placeDefinitions(file: DefinitionsFile, requested?: string, kind
   return { objects: objects.movedTo(vhost, kinds), vhost };
 }
 
+/** True if the export of one virtual host goes into another one, where its users are not meant to get rights. */
+export const isCopy = ({ content, vhost }: DefinitionsFile, requested: string | undefined): boolean =>
+  content === 'vhost' && requested !== undefined && requested !== vhost;
+
 /** Places both sides of a comparison. If a virtual host is returned, only its objects are compared. Throws DataError. */
 export function placeForComparison(
   first: DefinitionsFile,

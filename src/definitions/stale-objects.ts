@@ -8,7 +8,7 @@ import type { Binding } from '../api/topology.ts';
 import { mayMatch, winningPolicies } from '../queues/policies.ts';
 import { typeOfQueue } from '../queues/quorum/convert.ts';
 import { deadLetterRoute, policyDefinitionOf } from '../queues/rules/policy.ts';
-import { reachedQueues, routesOf } from '../queues/rules/routes.ts';
+import { delayingType, reachedQueues, routesOf } from '../queues/rules/routes.ts';
 import { hashExchangeType } from '../queues/shards.ts';
 import { DefinedObject, type DefinedObjects, displayName } from './defined-objects.ts';
 import { kindSpecs } from './document.ts';
@@ -136,12 +136,14 @@ export function judgeStaleObjects(
     for (const [route, who] of senders.values())
       if (!stays('exchanges', { name: route.exchange }) || !reachedQueues(left, route).some(isLasting))
         keepRoute(route, needed(`${who} need it`));
+    const endsWithClient = ({ destination = '', destination_type: type }: Binding) =>
+      type === 'queue' && (!isLasting(destination) || queues.get(destination)?.auto_delete);
     for (const { name, type, auto_delete } of objects.exchanges) {
       const [source, remaining] = [String(name), left.get(String(name))?.bindings ?? []];
+      const wouldEnd = auto_delete && remaining.every(endsWithClient) && !isOwnObject('exchanges', { name, type });
       for (const binding of routes.get(source)?.bindings ?? []) {
         const { destination = '' } = binding;
-        if (auto_delete && remaining.length === 0 && !isOwnObject('exchanges', { name, type }))
-          keep('bindings', binding, deletesExchange(vhost, source));
+        if (wouldEnd) keep('bindings', binding, deletesExchange(vhost, source));
         if (type === hashExchangeType && remaining.some((other) => other.destination === destination))
           keep('bindings', binding, leavesRing(vhost, source, destination));
       }
@@ -152,6 +154,7 @@ export function judgeStaleObjects(
     const harm = harmOf(object);
     if (harm) keep(object.kind, object.record, harm, needed(`${kindSpecs[object.kind].noun} ${object.name} needs it`));
   }
+  for (const [exchange, { type }] of routes) if (type === delayingType) keepRoute({ exchange }, delays(exchange));
   for (const [name, queue] of queues)
     if (isTransient(queue) && !file.has('queues', queue))
       pending.push(['queues', queue, needed(`queue ${name} needs it`)]);
@@ -179,6 +182,12 @@ export function judgeStaleObjects(
 }
 
 const needed = (problem: string): Harm => ({ rule: 'needed', problem, remedy: '' });
+
+const delays = (exchange: string): Harm => ({
+  rule: 'delayed',
+  problem: `exchange ${exchange} may hold delayed messages, which no queue counts`,
+  remedy: 'Stop its publishers, wait for the longest delay, and then delete these objects yourself.',
+});
 
 const isTransient = (queue: Queue): boolean => Boolean(queue.exclusive) || isOwnObject('queues', queue);
 

@@ -3,12 +3,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, rewriteList } from '../api/definitions.ts';
 import type { ManagementApi } from '../api/management-api.ts';
+import { isFound } from '../api/refusals.ts';
 import { asRecord } from '../api/shapes.ts';
+import { getUser } from '../api/users.ts';
 import { listVhosts } from '../api/vhosts.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
+import { DataError } from '../errors.ts';
+import { counted } from '../format/prose.ts';
 import { visible } from '../format/visible.ts';
-import { commandToType } from '../text/advice.ts';
+import { commandToType, lines } from '../text/advice.ts';
 import { utf8Chunks } from '../text/text-input.ts';
-import { kindSpecs } from './document.ts';
+import type { DefinedObjects } from './defined-objects.ts';
+import { kindSpecs, permissionKinds } from './document.ts';
 import { withoutUndefinedType } from './import.ts';
 import { readNamedOrAll } from './named-objects.ts';
 import type { DefinitionsFile, DefinitionsSource } from './read-definitions.ts';
@@ -28,6 +34,22 @@ export const withoutLinks = (source: DefinitionsSource): DefinitionsSource => ({
 export async function findVhost(api: ManagementApi, target: string): Promise<Fields | undefined> {
   const list = () => listVhosts(api, ['name', 'default_queue_type', 'metadata']);
   return (await readNamedOrAll(api, 'vhosts', [{ name: target }], list)).find(({ name }) => name === target);
+}
+
+/** Permissions are written last, so a missing user would leave half an import. Throws DataError and API errors. */
+export async function requireUsers(api: ManagementApi, objects: DefinedObjects): Promise<void> {
+  const named = permissionKinds.flatMap((kind) => [...objects.ofKind(kind)].map(({ record }) => record.user));
+  const users = [...new Set(named)].filter((user) => typeof user === 'string');
+  const exists = await mapSideBySide(users, (user) => isFound(getUser(api, user)));
+  const missing = users.filter((_, at) => !exists[at]);
+  if (missing.length === 0) return;
+  throw new DataError(`the cluster lacks ${counted(missing.length, 'user')} with permissions in the file`, {
+    exitCode: 69,
+    hint: lines(
+      'Nothing was imported. Remove these permissions from the file, or add each user first:',
+      ...missing.map((user) => commandToType('add_user', [user])),
+    ),
+  });
 }
 
 /** The entry of `vhosts` that gives a virtual host the settings which the file names. Undefined if `present` has them. */

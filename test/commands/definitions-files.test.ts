@@ -117,12 +117,15 @@ describe('a plain import', () => {
 
 describe('the export of one virtual host', () => {
   const named = { queues, original_vhost_name: 'shop' };
+  const permissions = [{ user: 'ann', configure: '', write: '', read: '' }];
 
   it.each([
     [named, whole, [], 0],
     [{ queues }, whole, ['-p', 'shop'], 0],
     [named, whole, ['-p', '/'], 1],
     [named, { queues, original_vhost_name: 'staging' }, [], 0],
+    [{ ...named, original_vhost_name: 'staging', permissions }, whole, ['-p', 'shop'], 0],
+    [{ ...named, original_vhost_name: 'staging', permissions }, whole, ['-p', 'shop', '--with-permissions'], 1],
     [{ queues }, { queues }, [], 0],
     [{ ...named, metadata: { default_queue_type: 'quorum' } }, whole, [], 1],
   ])('is compared with that virtual host only (%#)', async (first, second, words, code) => {

@@ -39,6 +39,7 @@ async function typed(line: string, file: object = {}, answers: Record<string, An
     },
     ...Object.fromEntries(['parameters', 'vhosts', 'exchanges', 'bindings/shop'].map((one) => [`GET ${one}`, []])),
     ...Object.fromEntries(['', '/shop', '/test'].map((place) => [`POST definitions${place}`, 204])),
+    ...Object.fromEntries(['shop', 'test'].map((name) => [`GET vhosts/${name}`, { name }])),
     'GET definitions': whole,
     ...answers,
   });
@@ -50,7 +51,7 @@ async function typed(line: string, file: object = {}, answers: Record<string, An
 describe('-p', () => {
   it.each(['-p', '--only-vhost'])('limits an export as %s', async (option) => {
     const { stdout } = await typed(`export_definitions - ${option} shop`);
-    expect(stdout).toMatch(/^(?!.*(HUSH|bank|ann)).*of-shop/s);
+    expect(stdout).toMatch(/^(?!.*(HUSH|bank)).*of-shop/s);
   });
 
   it('limits an import', async () => {
@@ -68,6 +69,27 @@ describe('-p', () => {
     onTestFinished(() => void vi.mocked(invokedTool).mockReset());
     expect(JSON.parse((await typed('export_definitions - -p shop')).stdout)).toEqual(whole);
     expect((await typed('import_definitions -p shop', whole)).posts).toMatchObject([{ body: whole }]);
+  });
+});
+
+describe('the permissions in the export of one virtual host', () => {
+  const file = { ...ofShop(), permissions: [{ user: 'ann', configure: '', write: '', read: '' }] };
+
+  it('stay out of another one, whose creation a script learns too', async () => {
+    const { stderr, posts } = await typed('import_definitions -p test -o json', file, {
+      'GET whoami': { name: 'ops' },
+      'GET vhosts/test': 404,
+    });
+    expect(stderr).toMatch(/permissions .* are not imported.*the import creates it/s);
+    expect(JSON.stringify(posts.filter(({ path }) => path === 'definitions'))).toMatch(/^(?!.*ann).*vhosts/);
+  });
+
+  it('stop the import before its first write if their user is missing', async () => {
+    expect(await typed('import_definitions', file)).toMatchObject({
+      code: 69,
+      stderr: expect.stringContaining('add_user ann'),
+      posts: [],
+    });
   });
 });
 

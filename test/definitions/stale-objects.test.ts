@@ -86,6 +86,32 @@ it.each<[string, Lists, Lists, string[]]>([
     { queues: [queue('q')], exchanges: [exchange('x', { auto_delete: true })], bindings: [bound('x', 'q')] },
     [],
   ],
+  ...['exclusive', 'auto_delete'].map((key): [string, Lists, Lists, string[]] => [
+    `the last lasting queue of an auto-delete exchange, beside one that is ${key}`,
+    { queues: [queue('tap', { [key]: true })] },
+    {
+      queues: [queue('q')],
+      exchanges: [exchange('x', { auto_delete: true })],
+      bindings: [bound('x', 'q'), bound('x', 'tap')],
+    },
+    [],
+  ]),
+  [
+    'an exchange that delays messages, and all behind it',
+    all,
+    {
+      queues: [queue('q'), queue('other')],
+      exchanges: [exchange('later', { type: 'x-delayed-message' }), exchange('x')],
+      bindings: [bound('later', 'x', 'a', 'exchange'), bound('x', 'q', 'a')],
+    },
+    ['other'],
+  ],
+  [
+    'the queue behind a declared exchange that delays messages',
+    { ...all, exchanges: [exchange('later', { type: 'x-delayed-message' })] },
+    { queues: [queue('q')], bindings: [bound('later', 'q', 'a')] },
+    [],
+  ],
   [
     'no queue for the sake of its own entrance',
     all,

@@ -6,6 +6,7 @@ import { type ClusterNode, listNodes } from '../../api/nodes.ts';
 import { getOverview, type Overview } from '../../api/overview.ts';
 import { CheckFailed } from '../../errors.ts';
 import type { ToolNode } from '../../queues/ask-queues.ts';
+import { delayingType } from '../../queues/rules/routes.ts';
 import { script } from '../../ssh/script.ts';
 import { commandToType } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
@@ -91,7 +92,7 @@ export async function readFlagMembers(
 export const fromOverview = (name: string, overview: Overview | undefined): FlagMember => ({
   name,
   version: overview?.rabbitmq_version,
-  hasDelayedPlugin: overview?.exchange_types?.some((type) => type.name === 'x-delayed-message'),
+  hasDelayedPlugin: overview?.exchange_types?.some((type) => type.name === delayingType),
 });
 
 export function fromRow({ name = '', running, rabbitmq_version: own, applications }: ClusterNode): FlagMember {

@@ -4,6 +4,7 @@ import { statisticsModeOf } from '../../api/overview.ts';
 import { asRecord, expectObject, rateOf, streamItems } from '../../api/shapes.ts';
 import type { Exchange } from '../../api/topology.ts';
 import { asUnknown } from '../../errors.ts';
+import { delayingType } from '../../queues/rules/routes.ts';
 import { clientText, groupClients } from '../../status/clients.ts';
 import { commandToType, lines } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
@@ -24,9 +25,6 @@ import {
 } from '../finding.ts';
 
 const counters = ['drop_unroutable', 'return_unroutable'];
-
-/** The exchange type of the plugin that holds messages back, and routes them later. */
-const delayingType = 'x-delayed-message';
 
 /** Reads a counter as its present rate, or as its total if nothing is unroutable right now. */
 type Measure = (stats: unknown, counter: string) => number;

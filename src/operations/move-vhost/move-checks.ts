@@ -12,6 +12,7 @@ import { duration } from '../../format/time-text.ts';
 import { federatedEntrances } from '../../queues/rules/entrance.ts';
 import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
 import { bytesIn } from '../../queues/rules/room.ts';
+import { delayingType } from '../../queues/rules/routes.ts';
 import { about, finding } from '../../runs/vhosts/findings.ts';
 import { entersWithoutConnection, hostsEntering } from '../../runs/vhosts/link-uris.ts';
 import { smallDisks, unfitNodes } from '../../runs/vhosts/node-room.ts';
@@ -315,7 +316,7 @@ function leftBehind({ options, source, parameters }: MoveSurvey): readonly RunFi
     ),
     ...about(
       'warning',
-      source.exchanges.filter(({ type }) => type === 'x-delayed-message'),
+      source.exchanges.filter(({ type }) => type === delayingType),
       'the messages that wait in these delayed-message exchanges are not moved',
       `When their delays have passed, repeat the move to fetch them: ${commandInCluster(options.from, 'move-vhost', [], { vhost, to })}`,
     ),

@@ -14,7 +14,7 @@ import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { type ClusterState, inPlaceStates } from '../../cluster/stored-runs/state-name.ts';
 import { storedVersion } from '../../cluster/stored-runs/stored-version.ts';
 import { CheckFailed } from '../../errors.ts';
-import { federatedExchanges } from '../../queues/rules/routes.ts';
+import { delayingType, federatedExchanges } from '../../queues/rules/routes.ts';
 import { commandToType } from '../../text/advice.ts';
 import type { PlanResult } from '../engine/procedure.ts';
 import { amqp10Blockers, amqp10Lines, checkRetries, entranceLines } from '../steps/moved-messages.ts';
@@ -243,7 +243,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     ...about(
       'exchanges',
       'warning',
-      exchanges.filter(({ type }) => type === 'x-delayed-message'),
+      exchanges.filter(({ type }) => type === delayingType),
       `messages that wait in a delayed-message exchange are not counted or moved, and are lost when ${from} is deleted; let them reach their queues first. Exchanges`,
     ),
   ];

@@ -117,7 +117,7 @@ withLab('trixie', 'one file describes one team', (lab) => {
     expect(parseValid((await prune('--dry-run -o json')).stdout, 'import_definitions').pruned).toHaveLength(15);
     const good = readFileSync(file);
     edit((all) => ({ ...all, permissions: [...(all.permissions ?? []), { user: 'team-nobody', ...rights }] }));
-    expect((await prune('--yes', 69)).stderr).toContain('Create the user first');
+    expect((await prune('--yes', 69)).stderr).toContain('add_user team-nobody');
     writeFileSync(file, '{"queues":[{"name":"orders","durable":true,"arguments":{"x-max-length":1}}]}');
     await prune('--yes', 69);
     writeFileSync(file, '{"permissions":[{"user":"team-stale","configure":".*","write":".*","read":".*"}]}');
