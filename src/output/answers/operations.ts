@@ -262,6 +262,8 @@ const actionOf = ({ args }: CommandInput) =>
 function select(input: CommandInput): string {
   const { action, rest } = actionOf(input);
   if (action === 'history') return rest[0] === undefined ? action : 'history RUN';
+  // The dry run of a move with --filter is its plan.
+  if (input.flags['dry-run'] && input.flags.filter !== undefined) return 'plan';
   return action === 'plan' || action === 'status' ? action : 'run';
 }
 
