@@ -158,12 +158,15 @@ withLab('trixie', '--filter selects messages and leaves the others as they were'
 
   test('a search that the memory of the broker stops is a partial answer', async () => {
     await declare('large', 'classic', 20_000);
-    await toolSays(host(1), 'set_vm_memory_high_watermark', 'absolute', '50MB');
-    onTestFinished(async () => void (await toolSays(host(1), 'set_vm_memory_high_watermark', '0.6')));
-    await until('the limit in the statistics', async () => {
-      const node = await asAdministrator(lab(), host(0))('GET', `nodes/${host(1).node}`);
-      return (node as { mem_limit: number }).mem_limit === 50e6;
-    });
+    const limitTo = async (megabytes: number) => {
+      await toolSays(host(1), 'set_vm_memory_high_watermark', 'absolute', `${megabytes}MB`);
+      await until('the limit in the statistics', async () => {
+        const node = await asAdministrator(lab(), host(0))('GET', `nodes/${host(1).node}`);
+        return (node as { mem_limit: number }).mem_limit === megabytes * 1e6;
+      });
+    };
+    onTestFinished(() => limitTo(4000));
+    await limitTo(50);
     expect(await fetched('large --filter body~:(7|19999)\\} --count 2', 69)).toEqual([7]);
     await ends(69, 'dump-messages large --filter body.order.id=19999');
     expect(await take('large', 20_000)).toEqual(range(20_000));

@@ -22,7 +22,7 @@ withLab('trixie', 'describe-exchange and publish_message --dry-run', (lab) => {
     const { username, password } = lab();
     const api = asAdministrator(lab(), host);
     operator = new Operator(lab(), { hosts: [host] });
-    await typed('plugins', 'enable', ...plugins);
+    await typed('-n', host.node, 'plugins', 'enable', ...plugins);
     await api('PUT', `vhosts/${vhost}`, {});
     connection = await connect({ hostname: host.address, username, password, vhost });
     stage = {
@@ -42,7 +42,7 @@ withLab('trixie', 'describe-exchange and publish_message --dry-run', (lab) => {
   afterAll(async () => {
     await Promise.all([connection.close(), stage.client.close()]);
     await stage.api('DELETE', `vhosts/${vhost}`);
-    await typed('plugins', 'disable', ...plugins);
+    await typed('-n', (lab().hosts[0] as LabHost).node, 'plugins', 'disable', ...plugins);
     operator.leave();
   });
 
