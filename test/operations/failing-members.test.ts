@@ -150,7 +150,7 @@ it('a take-over refuses the plan of a newer rabbitctl before any write', async (
   const scene = openRun({ kind: 'restart' });
   const { parameters } = scene.world;
   await scene.use('run', { interruptedIn: 'gate' });
-  parameters.set(planParameter, { ...(parameters.get(planParameter) as object), version: 4 });
+  parameters.set(planParameter, { ...(parameters.get(planParameter) as object), version: 99 });
   const before = new Map(parameters);
   expect((await scene.use('resume --take-over', {}, scene.other)).error).toBeInstanceOf(NewerRecord);
   expect(parameters).toEqual(before);
