@@ -60,7 +60,11 @@ async function forget({ member = mq3, views = {}, evaluated = 'losses_listed\n',
     node: nodes[0],
     interactive: given.agrees !== undefined,
     acceptSideEffects: (find: never): Promise<void> =>
-      acceptSideEffects({ input: { flags: command.context.flags } } as never, command.context, find),
+      acceptSideEffects(
+        { command: ForgetClusterNode, input: { flags: command.context.flags } } as never,
+        command.context,
+        find,
+      ),
     note: (line: string) => seen.notes.push(line),
     confirm: async (question: string) => seen.questions.push(question) > 0 && given.agrees,
     nodeTool: (options?: NodeToolOptions) => ({
