@@ -98,7 +98,7 @@ it('says what to do after a write error', () => {
 
 it('refuses the run of a newer rabbitctl until it has ended', () => {
   const file = join(record('r', plan).directory, 'plan.json');
-  writeFileSync(file, '{"version":2}');
+  writeFileSync(file, '{"version":99}');
   expect(() => recordedRuns(state)).toThrow(`a newer rabbitctl wrote ${file}`);
   record('r', plan, event({ event: 'ended', outcome: 'done' }));
   expect(recordedRuns(state)).toEqual([]);
