@@ -107,9 +107,8 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
     const policies = [objectOf(['policies', {}], from, 'short')];
     await http('POST', 'definitions', { vhosts: [{ name: from }], queues: [queue(from)], policies });
     const file = saved(await http('GET', `definitions/${from}`));
-    const missing = { code: 65, stderr: expect.stringContaining(`add_vhost ${to}`) };
-    for (const mode of ['--dry-run', '--verify']) expect(await importing(file, '-p', to, mode)).toMatchObject(missing);
-    await http('PUT', `vhosts/${to}`, {});
+    expect(await importing(file, '-p', to, '--dry-run')).toMatchObject({ code: 0 });
+    await expect(http('GET', `vhosts/${to}`)).rejects.toThrow('404');
     expect(await importing(file, '-p', to, '--verify')).toMatchObject({ code: 0 });
     expect(await http('GET', `policies/${to}`)).toMatchObject([{ name: 'short' }]);
     await http('DELETE', `queues/${from}/orders`);
