@@ -4,13 +4,14 @@ import { listQueueRecords, type Queue } from '../api/queues.ts';
 import { pause, stopwatch, systemClock } from '../async/clock.ts';
 import { allInOrder, mapSideBySide } from '../async/side-by-side.ts';
 import { CheckFailed, TimedOut } from '../errors.ts';
+import type { Loss } from '../queues/loss.ts';
 import { mayHaveKey } from '../queues/rules/policy.ts';
 import { RouteReader } from '../queues/rules/route-reader.ts';
 import { hasFederationKey, type RoutingExchange } from '../queues/rules/routes.ts';
 import { commandToType, lines } from '../text/advice.ts';
 import type { AmqpSession } from './session.ts';
 import { copyId, othersOf, type WatchBindings, watchBindings } from './watch-bindings.ts';
-import type { WatchQueue } from './watch-queue.ts';
+import { WatchQueue } from './watch-queue.ts';
 
 export interface Watched {
   readonly vhost: string;
@@ -31,22 +32,25 @@ const maxCopies = 1000;
 
 /** Keeps the bindings of a WatchQueue in step with those of the applications. */
 export class BindingKeeper {
+  readonly queue: WatchQueue;
   readonly #api: ManagementApi;
   readonly #watched: Watched;
-  readonly #queue: WatchQueue;
   #records = new Map<string | undefined, Queue>();
+  /** The alternate exchange that `check` has reported. */
+  #accepted: string | undefined;
 
-  constructor(api: ManagementApi, watched: Watched, queue: WatchQueue) {
+  constructor(api: ManagementApi, watched: Watched) {
     this.#api = api;
     this.#watched = watched;
-    this.#queue = queue;
+    this.queue = new WatchQueue(watched.exchange);
   }
 
-  /** Throws CheckFailed if nothing can be watched safely, DataError, and API errors. */
-  async check(): Promise<void> {
+  /** Returns what the watch could lose. Throws CheckFailed if nothing can be watched safely, DataError, and API errors. */
+  async check(): Promise<readonly Loss[]> {
     const { vhost, exchange, routingKey } = this.#watched;
     const { copies, omitted, alternate, next } = await this.#look();
-    if (copies.length > 0) return;
+    this.#accepted = alternate;
+    if (copies.length > 0) return alternate === undefined ? [] : [alternateLoss(this.#watched, alternate)];
     const which = routingKey === '#' ? 'no binding' : `no binding for the routing key "${routingKey}"`;
     const other = omitted.length > 0 ? next : alternate;
     throw new CheckFailed(`exchange "${exchange}" has ${which}${omitted.length > 0 ? ' that is safe to copy' : ''}`, {
@@ -68,9 +72,13 @@ export class BindingKeeper {
       if (found === undefined)
         throw new TimedOut('the HTTP API has not listed the bindings for 10 s, so their copies may be out of date');
       const { copies, own, alternate, coversAll } = found;
+      if (alternate !== undefined && alternate !== this.#accepted)
+        throw new CheckFailed(`exchange "${this.#watched.exchange}" now has the alternate exchange "${alternate}"`, {
+          hint: 'Repeat the command, which then says how a watch can affect that exchange.',
+        });
       const [wanted, bound] = [new Set(copies.map(copyId)), new Set(own.map(copyId))];
       const set = ({ routing_key: key = '', arguments: args = {} }: (typeof own)[number], isBound: boolean) =>
-        session.setBinding(this.#queue.name, this.#watched.exchange, key, args, isBound);
+        session.setBinding(this.queue.name, this.#watched.exchange, key, args, isBound);
       const stale = own.filter((binding) => !wanted.has(copyId(binding)));
       const missing = copies.filter((copy) => !bound.has(copyId(copy)));
       // A copy that only replaces narrower ones comes first, so that no message falls between them.
@@ -93,14 +101,14 @@ export class BindingKeeper {
       reader.policies(),
       listPolicies(this.#api, vhost, 'operator-policies'),
     ]);
-    this.#queue.policies = [...policies, ...operatorPolicies];
+    this.queue.policies = [...policies, ...operatorPolicies];
     const isFederated = hasFederationKey(policies.find((one) => one.name === exchange.record.policy)?.definition);
     const routes = await withLaterExchanges(reader, name, { ...exchange, isFederated });
     const { alternate, bindings } = exchange;
     const queues = bindings
       .filter((one) => one.destination_type === 'queue')
       .map(({ destination = '' }) => destination);
-    const own = bindings.filter(({ destination }) => destination === this.#queue.name);
+    const own = bindings.filter(({ destination }) => destination === this.queue.name);
     const mayExpire = mayHaveKey({ policies, operatorPolicies }, 'expires');
     const fleeting = await this.#fleeting(alternate === undefined ? [] : queues, mayExpire);
     const found = watchBindings(routes, name, routingKey, fleeting);
@@ -122,6 +130,13 @@ export class BindingKeeper {
     return new Set(queues.filter((name) => isFleeting(this.#records.get(name))));
   }
 }
+
+/** No request can delete a copy together with its original. */
+const alternateLoss = ({ vhost, exchange }: Watched, alternate: string): Loss => ({
+  object: `alternate exchange "${alternate}" in virtual host "${vhost}"`,
+  effect: `if someone deletes a binding of exchange "${exchange}" during the watch, it misses the messages for that binding for up to a second`,
+  avoid: 'Nothing is lost as long as no binding of that exchange, and no queue that is bound to it, is deleted.',
+});
 
 /** The alternate exchange of the first does not matter, because no copy matches its messages. */
 async function withLaterExchanges(reader: RouteReader, name: string, first: RoutingExchange) {

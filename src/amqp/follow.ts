@@ -2,7 +2,7 @@ import { CheckFailed, Interrupted, NotPermitted, type ReportGap } from '../error
 import { counted, folded } from '../format/prose.ts';
 import { visible } from '../format/visible.ts';
 import { lines } from '../text/advice.ts';
-import { BindingKeeper, type KeeperEvents, type Watched } from './binding-keeper.ts';
+import type { BindingKeeper, KeeperEvents, Watched } from './binding-keeper.ts';
 import type { MessageFilter } from './message-filter.ts';
 import { openAmqp } from './open.ts';
 import { ReloadCheck } from './reload-check.ts';
@@ -10,10 +10,11 @@ import type { ReadContext } from './search.ts';
 import type { AmqpSession, Delivery } from './session.ts';
 import { Wakeup } from './wakeup.ts';
 import { matchesKey } from './watch-bindings.ts';
-import { WatchQueue } from './watch-queue.ts';
 import { withProgress } from './with-progress.ts';
 
 export interface FollowRequest extends Watched {
+  /** Its `check` has passed. */
+  readonly keeper: BindingKeeper;
   readonly filter: MessageFilter | undefined;
   readonly limit: number | undefined;
   /** Returns the text of a message. `position` counts from 1. */
@@ -49,12 +50,9 @@ export class Follow implements KeeperEvents {
 
   /** Yields the output until the limit. Throws Interrupted, and the errors of BindingKeeper and WatchQueue. */
   async *run(): AsyncGenerator<Uint8Array, void> {
-    const { vhost, exchange, amqpUrl: url } = this.#request;
+    const { vhost, exchange, keeper, amqpUrl: url } = this.#request;
     const { cluster, signal, note, reportGap } = this.#context;
-    const queue = new WatchQueue(exchange);
-    const keeper = new BindingKeeper(cluster.api, this.#request, queue);
-    const reloads = ReloadCheck.open(cluster, { removes: false, allowsInexact: false }, note);
-    const [check] = await Promise.all([reloads, keeper.check()]);
+    const check = await ReloadCheck.open(cluster, { removes: false, allowsInexact: false }, note);
     // The short heartbeat makes the broker delete the queue soon if this process or its machine is suspended.
     const session = await openAmqp(cluster, {
       vhost,
@@ -65,7 +63,7 @@ export class Follow implements KeeperEvents {
       heartbeat: 5,
     });
     let outcome: { readonly error?: unknown } | undefined;
-    const watching = this.#watch(session, queue, keeper, check)
+    const watching = this.#watch(session, keeper, check)
       .then(
         () => ({}),
         (error: unknown) => ({ error }),
@@ -113,7 +111,8 @@ export class Follow implements KeeperEvents {
   }
 
   /** Ends the session, and with it the queue, without waiting for the reader of the output. */
-  async #watch(session: AmqpSession, queue: WatchQueue, keeper: BindingKeeper, check: ReloadCheck): Promise<void> {
+  async #watch(session: AmqpSession, keeper: BindingKeeper, check: ReloadCheck): Promise<void> {
+    const { queue } = keeper;
     const signal = AbortSignal.any([this.#context.signal, this.#end.signal]);
     try {
       await queue.declare(session);

@@ -47,6 +47,11 @@ export class HeldMessages {
     this.#reader = new QueueReader(session, queue.name, signal);
   }
 
+  /** The messages that were read. */
+  get count(): number {
+    return this.#read;
+  }
+
   /**
    * Yields messages until `count` are read. It fetches only the missing number at a time, and more once it has had to
    * pass many others. Throws like `QueueReader.read`.

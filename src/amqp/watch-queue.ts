@@ -81,7 +81,7 @@ export class WatchQueue {
     }
   }
 
-  /** The broker tells nobody what a queue drops. It drops only waiting messages, and only if the backlog has come near a limit. */
+  /** A consumer is not told of dropped messages. So a backlog near one of the queue's limits counts as a possible drop. */
   #mayHaveDropped(batch: readonly Delivery[], ready: number, haveWaited: boolean): boolean {
     const backlog = this.#backlog;
     backlog.left -= batch.length;

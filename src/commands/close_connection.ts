@@ -13,7 +13,7 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
   static override readonly section = 'operations';
   static override summary = 'Closes a client connection by pid or name';
   static override description =
-    "The client's unacknowledged messages are delivered again, and its exclusive queues are lost. The client may reconnect at once. `list_connections name connection_name user` shows the connections. A name that a client gave itself works only if no other connection has it, and only some seconds after the client has connected.";
+    "The client's unacknowledged messages are delivered again, and its exclusive queues are lost. The client may reconnect at once. `list_connections name connection_name user` shows the connections. A name that a client gave itself works only if no other connection has it. The broker lists such a name only after some seconds, so from 4.3 --if-exists waits 10 s for a name that it does not find.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;
@@ -54,7 +54,7 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
   async #name(): Promise<string> {
     const typed = this.args.connection_pid;
     if (/^<.*>$/.test(typed)) throw new NotOverHttp('HTTP does not support pids');
-    this.#meant ??= await connectionMeant(this.context, typed);
+    this.#meant ??= await connectionMeant(this.context, typed, this.flags['if-exists']);
     return this.#meant;
   }
 }

@@ -1,3 +1,4 @@
+import type { BindingKeeper, Watched } from '../amqp/binding-keeper.ts';
 import type { Dump } from '../amqp/dump.ts';
 import { type MessageFilter, messageFilter } from '../amqp/message-filter.ts';
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
@@ -78,8 +79,10 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
       });
   }
 
+  #keeper: BindingKeeper | undefined;
+
   override async sideEffects(): Promise<readonly Loss[]> {
-    if (this.flags.follow) return [];
+    if (this.flags.follow) return (await this.#bindingKeeper()).check();
     const { vhost, limit, remove: removes, 'allow-inexact': allowsInexact } = this.flags;
     const { dumpLosses } = await import('../amqp/dump-losses.ts');
     return dumpLosses(this.cluster, {
@@ -94,7 +97,7 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
 
   async run(): Promise<Result> {
     const { flags, outputFormat } = this.context;
-    if (flags.exchange !== undefined) return this.#follow(flags.exchange);
+    if (flags.follow) return this.#follow();
     const { vhost, limit, offset } = flags;
     const [queue, file] = [this.#queue, this.#file];
     const options = { removes: flags.remove, allowsInexact: flags['allow-inexact'], amqpUrl: flags['amqp-url'] };
@@ -118,14 +121,18 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     return nothing;
   }
 
-  async #follow(exchange: string): Promise<Result> {
-    const { vhost, limit, quiet, silent, 'routing-key': routingKey = '#', 'amqp-url': amqpUrl } = this.flags;
+  async #bindingKeeper(): Promise<BindingKeeper> {
+    this.#keeper ??= new (await import('../amqp/binding-keeper.ts')).BindingKeeper(this.cluster.api, this.#watched);
+    return this.#keeper;
+  }
+
+  async #follow(): Promise<Result> {
+    const { limit, quiet, silent, 'amqp-url': amqpUrl } = this.flags;
     if (this.flags['dry-run']) return nothing;
     const { liveExchange } = await import('../describe/live-exchange.ts');
     const request = {
-      vhost,
-      exchange,
-      routingKey,
+      ...this.#watched,
+      keeper: await this.#bindingKeeper(),
       limit,
       amqpUrl,
       file: this.#file,
@@ -133,6 +140,11 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
       isQuiet: quiet || silent,
     };
     return { kind: 'bytes', chunks: liveExchange(request, this.context) };
+  }
+
+  get #watched(): Watched {
+    const { vhost, exchange = '', 'routing-key': routingKey = '#' } = this.flags;
+    return { vhost, exchange, routingKey };
   }
 
   get #queue(): string {

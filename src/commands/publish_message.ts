@@ -11,9 +11,9 @@ import { option, rabbitctlOnly, vhost } from '../cli/flags/input.ts';
 import { allowMessageLoss } from '../cli/flags/scripts.ts';
 import { jsonOption } from '../cli/flags/topology.ts';
 import { isServerError } from '../cluster/fallback.ts';
+import { Gaps } from '../describe/gaps.ts';
 import { CheckFailed, DataError, NotPermitted, UsageError } from '../errors.ts';
 import { nothing, type Result } from '../format/result.ts';
-import { mayReachNode } from '../lists/unseen-consumers.ts';
 import type { previewedMessage } from '../output/answers/queues.ts';
 import { asReport, reportResult } from '../output/report.ts';
 import type { Loss } from '../queues/loss.ts';
@@ -152,19 +152,14 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
   }
 
   async #showRoute(): Promise<Result> {
-    const { cluster, settings, flags, outputFormat, colour, signal, reportGap } = this.context;
+    const { flags, outputFormat, colour, reportGap } = this.context;
     const message = this.#message();
     const [{ vhost }, { exchange }] = [flags, message];
     checkEnvelope(message);
     await this.#routes().existing(exchange);
-    const context = {
-      cluster,
-      signal,
-      reportGap,
-      mayReachNode: mayReachNode(settings),
-      timeout: settings.timeout.value,
-    };
-    const route = await (await import('../describe/route.ts')).describeRoute(context, this.#routes(), message);
+    const { describeRoute, unknownRoute } = await import('../describe/route.ts');
+    const route = await describeRoute(this.context, this.#routes(), message);
+    if (route.outcome === 'unknown') new Gaps(reportGap).fail(...unknownRoute);
     if (outputFormat !== 'text') return reportResult<typeof previewedMessage>(asReport({ vhost, exchange, route }));
     const { routeText } = await import('../describe/route-text.ts');
     return (await import('../describe/screen.ts')).screenResult(routeText(route, exchange, vhost, colour.stdout));

@@ -11,7 +11,7 @@ import { endsOf } from '../queues/rules/trace-route.ts';
 import { Gaps } from './gaps.ts';
 import { readStatistics } from './queue.ts';
 import { policyRows, type Setting, type Source } from './queue-settings.ts';
-import { describeRoute, type RouteContext } from './route.ts';
+import { describeRoute, type RouteContext, unknownRoute } from './route.ts';
 
 /** The JSON of `describe-exchange`. Null means unknown if `unknown` has a reason for it. */
 export type ExchangeDescription = Awaited<ReturnType<typeof describeExchange>>;
@@ -40,7 +40,7 @@ export async function describeExchange(
     message && gaps.read('route', () => describeRoute(context, reader, message)),
   ]);
   if (route?.outcome === 'unknown' || gaps.unreported.some(({ subject }) => subject === 'route'))
-    gaps.fail('the whole route', 'a part of it cannot be predicted');
+    gaps.fail(...unknownRoute);
   const hasRates = overview !== undefined && statisticsModeOf(overview) === 'rates';
   if (overview !== undefined && !hasRates) gaps.add('rates', whyNoRates(overview));
   const rate = (counter: string) => (hasRates ? messageRate(sampled, [counter], 'name') : undefined) ?? null;

@@ -1,7 +1,8 @@
 import { listQueues } from '../api/queues.ts';
 import type { Binding } from '../api/topology.ts';
-import type { Cluster } from '../cluster/cluster.ts';
-import { asUnknown, type CliError, type ReportGap, TimedOut, Unavailable } from '../errors.ts';
+import type { Context } from '../cli/declaration/context.ts';
+import { asUnknown, type CliError, TimedOut, Unavailable } from '../errors.ts';
+import { mayReachNode } from '../lists/unseen-consumers.ts';
 import { RouteReader } from '../queues/rules/route-reader.ts';
 import { type Envelope, matchesMessage } from '../queues/rules/routes.ts';
 import { endsOf, queuesAlong, type Step, traceRoute } from '../queues/rules/trace-route.ts';
@@ -11,14 +12,10 @@ import { askRouter, whyNotAsked } from './router.ts';
 /** The JSON of a route, in `describe-exchange` and `publish_message --dry-run`. */
 export type Route = Awaited<ReturnType<typeof describeRoute>>;
 
-export interface RouteContext {
-  readonly cluster: Cluster;
-  readonly signal: AbortSignal;
-  readonly reportGap: ReportGap;
-  readonly mayReachNode: boolean;
-  /** In seconds. */
-  readonly timeout: number | undefined;
-}
+export type RouteContext = Pick<Context<unknown, unknown>, 'cluster' | 'signal' | 'reportGap' | 'settings'>;
+
+/** Why a route with the outcome `unknown` is a partial answer. */
+export const unknownRoute = ['the whole route', 'a part of it cannot be predicted'] as const;
 
 /** Says where a message would go, and publishes nothing. Throws API errors. */
 export async function describeRoute(context: RouteContext, reader: RouteReader, message: Envelope) {
@@ -51,10 +48,11 @@ export async function describeRoute(context: RouteContext, reader: RouteReader, 
 }
 
 async function checkedByRouter(context: RouteContext, reader: RouteReader, message: Envelope) {
-  const { cluster, signal, timeout = 10 } = context;
+  const { cluster, signal, settings } = context;
+  const timeout = settings.timeout.value ?? 10;
   const predicted = await traceRoute(reader, message);
   const unasked = (reason: string) => ({ steps: predicted, router: { node: null, not_asked_because: reason } });
-  const obstacle = whyNotAsked(predicted) ?? (context.mayReachNode ? undefined : 'that needs SSH to a node');
+  const obstacle = whyNotAsked(predicted) ?? (mayReachNode(settings) ? undefined : 'that needs SSH to a node');
   if (obstacle !== undefined) return unasked(obstacle);
   const node = await cluster.answering();
   const routed = await askRouter(node, reader.vhost, message, { timeout, signal }).catch((error: CliError) => {

@@ -3,6 +3,7 @@
 import { type Connection, listClientConnections, listConnections } from '../api/connections.ts';
 import type { ManagementApi } from '../api/management-api.ts';
 import { hasStatisticsDisabled } from '../api/overview.ts';
+import { stopwatch } from '../async/clock.ts';
 import { type Items, mapBatches } from '../async/items.ts';
 import { poll } from '../async/poll.ts';
 import type { Context } from '../cli/declaration/context.ts';
@@ -11,6 +12,7 @@ import { counted, folded } from '../format/prose.ts';
 import { quotedName, shownName } from '../format/visible.ts';
 import { givenNameOf } from '../status/clients.ts';
 import { commandToType, lines } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 /** Gives channels or consumers the `client_properties` of their connection, with only its name. */
 export async function withClientProperties<Item>(
@@ -29,22 +31,31 @@ const nameColumn = 'client_properties.connection_name';
 
 /**
  * Returns the server's name of the connection whose client calls itself `typed`, or else `typed`. Throws DataError if
- * several do, or if the name of an open connection stays unknown.
+ * several do, or if the name of an open connection stays unknown. `provesAbsence` waits for connections that no list has yet.
  */
 export async function connectionMeant(
-  { cluster: { api }, note, signal }: Pick<Context<unknown, unknown>, 'cluster' | 'note' | 'signal'>,
+  {
+    cluster: { api },
+    note,
+    signal,
+    version,
+  }: Pick<Context<unknown, unknown>, 'cluster' | 'note' | 'signal' | 'version'>,
   typed: string,
+  provesAbsence: boolean,
 ): Promise<string> {
   if (typed === '' || /:\d+ -> .*:\d+$/.test(typed)) return typed;
   const openNames = async () => new Set((await listClientConnections(api)).map(({ name }) => name));
   let unread = await openNames();
   if (unread.has(typed)) return typed;
+  const mayLag = provesAbsence && !hasFeature((await version()).rabbitmq, 'connections_listed_at_once');
+  const elapsed = stopwatch();
   let named: readonly Connection[] = [];
   const readNames = async () => {
     const sampled = await listConnections(api, ['name', 'user', 'vhost', nameColumn]);
     named = sampled.filter((one) => givenNameOf(one) === typed);
     unread = unread.difference(new Set(sampled.map(({ name }) => name)));
     if (unread.size > 0) unread = unread.intersection(await openNames());
+    if (mayLag && named.length === 0 && elapsed() < 10_000) return false;
     return unread.size === 0 || named.length > 1;
   };
   // The statistics list a new connection within two of their intervals.

@@ -282,7 +282,8 @@ export const keyMeanings: Readonly<Record<string, Readonly<Record<string, string
   },
   '`describe-exchange`': {
     publish_in_rate: 'It counts only what clients of AMQP 0-9-1 and STOMP publish directly to this exchange.',
-    alternate_exchange: 'It is null if the exchange has none.',
+    alternate_exchange:
+      'It describes the exchange that gets the unroutable messages, and is null if no alternate exchange is set.',
     route: 'It is null without `--routing-key` and `--headers`.',
     'route.outcome': 'It is `routed`, `unroutable`, or `unknown` if a part of the route cannot be predicted.',
     'route.queues': 'It lists the queues that the message certainly reaches.',

@@ -1,6 +1,6 @@
 import type { Setting } from './config-settings.ts';
 
-/** An entry of `auth_backends`. The first whose authenticator accepts a login wins, and all its authorisers must agree. */
+/** An entry of `auth_backends`. A login uses the first entry that authenticates it. Access then needs every authoriser of that entry. */
 export interface AuthBackend {
   readonly authenticator: string;
   readonly authorisers: readonly string[];

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { BindingKeeper } from '../../src/amqp/binding-keeper.ts';
-import { WatchQueue } from '../../src/amqp/watch-queue.ts';
 import { type Answers, fakeApi } from '../commands/fakes.ts';
 
 function check(changes: Answers) {
@@ -12,13 +11,16 @@ function check(changes: Answers) {
     'GET operator-policies/v': [],
     ...changes,
   });
-  return new BindingKeeper(api, { vhost: 'v', exchange: 'x', routingKey: '#' }, new WatchQueue('x')).check();
+  return new BindingKeeper(api, { vhost: 'v', exchange: 'x', routingKey: '#' }).check();
 }
 
 const expiring = (pattern: string) => [{ name: 'p', pattern, definition: { expires: 1000 } }];
 
-it('copies the binding of a lasting queue', async () => {
-  await expect(check({ 'GET policies/v': expiring('^other$') })).resolves.toBeUndefined();
+it('copies the binding of a lasting queue, and reports the risk for the alternate exchange', async () => {
+  await expect(check({ 'GET policies/v': expiring('^other$') })).resolves.toMatchObject([
+    { object: expect.stringContaining('"rest"') },
+  ]);
+  await expect(check({ 'GET exchanges/v/x': { type: 'direct' } })).resolves.toEqual([]);
 });
 
 it.each([

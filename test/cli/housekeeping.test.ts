@@ -73,6 +73,11 @@ describe('close_connection with the name of a client', () => {
     expect(await close([first, second], [[second]])).toEqual([0, closing]);
   });
 
+  it('waits on 4.3, where no list has a new connection', async () => {
+    const overview = { node: 'rabbit@mq1', rabbitmq_version: '4.3.6', erlang_version: '27.3' };
+    expect(await close([], [[], [first]], { 'GET overview': overview })).toEqual([0, closing]);
+  });
+
   it('closes nothing if a new connection has the same name', async () => {
     expect(await close([first, connection(2, 'worker')], [[first]])).toEqual([69]);
   });

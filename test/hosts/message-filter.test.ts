@@ -60,13 +60,17 @@ withLab('trixie', '--filter selects messages and leaves the others as they were'
     return messages.map(({ content }) => idOf(content));
   }
 
+  async function open() {
+    const { username, password } = lab();
+    connection = await connect({ hostname: host(1).address, username, password, vhost });
+    channel = await connection.createConfirmChannel();
+  }
+
   beforeAll(async () => {
     if ((await runningMembers(host(0))).length < 3) await lab().formCluster();
     operator = new Operator(lab(), { hosts: lab().hosts });
     await asAdministrator(lab(), host(1))('PUT', `vhosts/${vhost}`, {});
-    const { username, password } = lab();
-    connection = await connect({ hostname: host(1).address, username, password, vhost });
-    channel = await connection.createConfirmChannel();
+    await open();
     version = await rabbitVersionAt(host(1).address);
   });
   afterAll(async () => {
@@ -141,6 +145,8 @@ withLab('trixie', '--filter selects messages and leaves the others as they were'
       await ends(0, 'get_messages tight --filter body.order.id=9');
       for (const command of ['get_messages tight', 'dump-messages tight', 'move-messages tight --to wide'])
         await ends(69, `${command} --filter body.order.id=0 --dry-run --allow-message-loss`);
+      const unconfirmed = await ends(69, 'move-messages tight --to wide --filter body.order.id=0 --allow-message-loss');
+      expect(unconfirmed.stdout).toMatch(/and\s+--yes/);
     }
     expect((await take('tight', 3)).toSorted()).toEqual([0, 1, 2]);
   });
@@ -154,6 +160,26 @@ withLab('trixie', '--filter selects messages and leaves the others as they were'
     await ends(0, 'move-messages busy --to calm --filter body.order.id=1 --limit 1 --yes');
     await own.close();
     expect(await take('busy', 2)).toEqual([0, 2]);
+  });
+
+  test('a move pauses if a new consumer takes matches from it', async () => {
+    await declare('raided', 'classic', 30_000);
+    await declare('spoils', 'classic');
+    const child = operator.start(...words('move-messages raided --to spoils --filter headers.tenant=acme --yes'));
+    onTestFinished(() => void child.kill('SIGKILL'));
+    const ended = Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]);
+    await until('the first batch', async () => child.exitCode !== null || (await count('spoils')) > 0, { every: 5 });
+    child.kill('SIGSTOP');
+    const own = await connection.createChannel();
+    await own.prefetch(30);
+    await own.consume('raided', () => {});
+    await own.checkQueue('raided');
+    child.kill('SIGCONT');
+    const [[code], ...output] = await ended;
+    expect([code, output.join('')]).toEqual([75, expect.stringMatching(/another\s+client\s+took/)]);
+    await own.close();
+    await ends(0, 'move-messages resume');
+    expect([await count('spoils'), await count('raided')]).toEqual([10_000, 20_000]);
   });
 
   test('a search that the memory of the broker stops is a partial answer', async () => {
@@ -198,9 +224,12 @@ withLab('trixie', '--filter selects messages and leaves the others as they were'
     if (fault !== 'kill' && type === 'quorum' && resumed.code === 75) {
       expect(resumed.stdout + resumed.stderr).toContain('restart-node LEADER');
       await host(0).startBroker();
-      const transfer = `{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"${vhost}">>, queue, <<"${source}">>)),
-        {Name, _} = Leader = amqqueue:get_pid(Q), ra:transfer_leadership(Leader, {Name, '${host(2).node}'}).`;
-      await toolSays(host(1), 'eval', transfer);
+      await connection.close();
+      await until('the restart of the leader', async () => {
+        const restart = await operator.run('restart-node', host(1).node, '--yes');
+        return restart.code === 0 || Promise.reject(new Error(restart.stdout + restart.stderr));
+      });
+      await open();
       await until('the messages', async () => (await count(source)) >= (total * 2) / 3);
       await ends(0, 'move-messages resume');
     } else expect(resumed.code, resumed.stdout + resumed.stderr).toBe(0);

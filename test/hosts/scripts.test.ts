@@ -8,6 +8,7 @@ import { hasFeature } from '../../src/versions/capabilities.ts';
 import { run, World } from '../cli/world.ts';
 import { programArgv } from '../helpers/program.ts';
 import type { LabHost } from '../lab/lab-host.ts';
+import { allReportTo } from '../lab/management.ts';
 import { until } from '../lab/until.ts';
 import { withLab } from '../lab/with-lab.ts';
 import { runsTier } from '../runner/tiers.ts';
@@ -53,6 +54,7 @@ withLab('trixie', 'options for scripts', (lab) => {
       ...['add_user ann one', 'declare_exchange e'],
     ];
     for (const line of setup) expect(await http(line)).toMatchObject({ code: 0 });
+    for (const { address } of [first, second]) await until('the statistics of both nodes', () => allReportTo(address));
     return () => withoutHttp.leave();
   });
 

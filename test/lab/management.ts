@@ -26,6 +26,12 @@ export async function membersAt(address: string): Promise<readonly Member[]> {
   return (await nodes.json()) as readonly Member[];
 }
 
+/** A node that has just started or joined sends its first statistics only after some seconds. */
+export async function allReportTo(address: string): Promise<boolean> {
+  const answer = await ask(`${address}:15672`, 'GET', '/nodes?columns=name,mem_used', guest);
+  return ((await answer.json()) as readonly object[]).every((node) => 'mem_used' in node);
+}
+
 /** Creates an administrator with full permissions in the vhost /. */
 export async function addAdministrator(address: string, { username, password }: Credentials): Promise<void> {
   const api = `${address}:15672`;

@@ -12,7 +12,7 @@ const activePlans = ['trial', 'put', 'to-origin', 'measure'];
 
 /** A search must requeue its messages before it ends, even in a plan or a dry run. */
 export const isSearch = ({ command, input }: Pick<Invocation, 'command' | 'input'>): boolean =>
-  command.searches === true && [input.flags.filter ?? []].flat().length > 0;
+  command.searches === true && !input.flags.follow && [input.flags.filter ?? []].flat().length > 0;
 
 /** An operation pauses in a known state instead. */
 export function onlyReads({ command, input }: Pick<Invocation, 'command' | 'input'>): boolean {

@@ -10,7 +10,7 @@ export const followFlags = {
 };
 
 export const followHelp =
-  "With --exchange and --follow, the command holds no message of an application, and a terminal shows blocks in place of JSON. It reads a bounded queue of its own, which ends with the command. That queue gets only copies of the exchange's bindings, so unroutable messages are not seen. If a binding is deleted meanwhile, its copy remains for about a second, and keeps the messages that only it matches from an alternate exchange or a mandatory return. If the output is too slow, the command skips messages and says so.";
+  "With --exchange and --follow, the command holds no message of an application, and a terminal shows blocks in place of JSON. It reads a bounded queue of its own, which ends with the command. That queue gets only copies of the exchange's bindings, so unroutable messages are not seen. If a binding is deleted meanwhile, its copy remains for about a second, and keeps the messages that only it matches from an alternate exchange or a mandatory return. So for an exchange with an alternate exchange, the command asks first, and a script needs --allow-message-loss. If the node of that queue fails, publishers can get a nack for a message that their own queues have. If the output is too slow, the command skips messages and says so.";
 
 interface FollowInput {
   readonly vhost: string;

@@ -8,7 +8,8 @@ import { planMove } from './plan.ts';
 import { moveMessages } from './procedure.ts';
 import { moveMessagesSpec } from './spec.ts';
 
-const onlyPlanning: ClusterProcedure = {
+/** Its plan may lose nothing, because the operator may still decline the run. */
+const unconfirmed: ClusterProcedure = {
   ...moveMessages,
   plan: (cluster, nodes, options, signal, note) => planMove(cluster, nodes, options, signal, note, true),
 };
@@ -23,6 +24,10 @@ export function moveCommand(
     action === 'plan' || action === 'run'
       ? lockOfNewMove(action, moveOptionsOf(options()))
       : lockOfOpenMove({ action, run, vhost, takesOver: context.flags['take-over'] });
-  const spec = { ...moveMessagesSpec, lock, ...(action === 'plan' && { procedure: onlyPlanning }) };
+  const spec = {
+    ...moveMessagesSpec,
+    lock,
+    ...((action === 'plan' || !context.flags.yes) && { procedure: unconfirmed }),
+  };
   return operation(spec, withArguments(context, { action, run }), options);
 }

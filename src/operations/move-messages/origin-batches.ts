@@ -2,7 +2,7 @@
 import { withoutDeliveryCounts } from '../../amqp/added-headers.ts';
 import { disorderText, HeldMessages } from '../../amqp/held-messages.ts';
 import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.ts';
-import { countForSearch, strandedAdvice } from '../../amqp/search.ts';
+import { countForSearch, describeShortRead, strandedAdvice } from '../../amqp/search.ts';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.ts';
 import { WayIn } from '../../amqp/way-in.ts';
 import { CheckFailed, TimedOut } from '../../errors.ts';
@@ -58,7 +58,7 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
   try {
     writer = await connect(cluster, vhost, signal);
     // After a fault, the broker may not have noticed yet that the earlier connection is gone.
-    const taken = filter && (await countForSearch(reader, cluster, vhost, source)).taken;
+    const atStart = filter && (await countForSearch(reader, cluster, vhost, source));
     const sessions = { reader, writer, held, wayIn };
     for await (const batch of readBatches(run, sessions, source, facts)) {
       for (const queue of new Set(batch.map(({ origin }) => origin.queue))) {
@@ -70,6 +70,7 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
         }
       }
     }
+    const taken = atStart && (atStart.taken ?? describeShortRead(name, held.count, atStart.ready));
     if (source.type === 'classic') await reader.flushAcks(name);
     if (!(await held.secureOrder({ maySpendDeliveries: filter !== undefined })))
       run.engine.emit({ event: 'warning', message: disorderText(name) });

@@ -38,7 +38,7 @@ export async function planOrigins(
   options: RunOptions,
   signal = new AbortController().signal,
   note?: (line: string) => void,
-  isOnlyPlan = false,
+  isUnconfirmed = false,
 ): Promise<Planned> {
   const wanted = moveOptionsOf(options);
   const { vhost, to, filter } = wanted;
@@ -51,7 +51,7 @@ export async function planOrigins(
   }
   const { rabbitmq } = await cluster.version();
   const deliveries = filter
-    ? await checkSearchLimit(cluster, options, source, 2, isOnlyPlan)
+    ? await checkSearchLimit(cluster, options, source, 2, isUnconfirmed)
     : checkDeliveryLimit(options, source, rabbitmq);
   // Unlike a shovel, this move notices a message that no binding routes.
   const ofTarget = target ? [...checkQueue(target), ...checkTarget(source, target, false)] : [];

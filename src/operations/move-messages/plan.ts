@@ -53,7 +53,7 @@ export async function planMove(
   options: RunOptions,
   signal?: AbortSignal,
   showProgress?: (line: string) => void,
-  isOnlyPlan = false,
+  isUnconfirmed = false,
 ): Promise<PlanResult> {
   const { api } = cluster;
   const { vhost, to, filter } = moveOptionsOf(options);
@@ -64,7 +64,7 @@ export async function planMove(
   const count = async (): Promise<Planned> => {
     if (permissions.length > 0) return { verdicts: [] };
     return to === undefined || filter
-      ? planOrigins(cluster, options, signal, showProgress, isOnlyPlan)
+      ? planOrigins(cluster, options, signal, showProgress, isUnconfirmed)
       : planShovels(cluster, options, to);
   };
   const [{ verdicts, ...work }, absent] = await allInOrder([count(), noteAbsent(api)]);

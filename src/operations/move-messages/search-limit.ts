@@ -18,7 +18,7 @@ export async function checkSearchLimit(
   options: RunOptions,
   source: QueueFacts,
   searches: number,
-  isOnlyPlan = false,
+  isUnconfirmed = false,
 ): Promise<readonly RunFinding[]> {
   const { name: queue, deliveryLimit, definition } = source;
   if (!isLowLimit(deliveryLimit)) return [];
@@ -31,8 +31,9 @@ export async function checkSearchLimit(
   // Where a nack is free, the search of the plan shows the counts.
   if (spent === undefined && (!countsNacks || (await isEmpty(cluster, look)))) return [];
   const findings = spentFindings(options, source, rabbitmq, spent);
-  if (!isOnlyPlan || !countsNacks || !allowsLoss(options)) return findings;
-  const reason = 'A plan or a dry run searches the queue too, so it stops here even with --allow-message-loss.';
+  if (!isUnconfirmed || !countsNacks || !allowsLoss(options)) return findings;
+  const reason =
+    'The plan searches the queue too, so only a run with both --allow-message-loss and --yes accepts this loss.';
   return findings.map(({ problem, advice }) => blocker(problem, lines(reason, advice)));
 }
 

@@ -74,13 +74,19 @@ withLab('trixie', 'dump-messages --follow leaves the applications untouched', (l
     return { child, read, says, keys, ended: async () => ({ code: await ran.code, stderr: ran.stderr, stdout }) };
   }
 
-  test('the alternate exchange keeps its messages, and the lines load again', async () => {
+  test('an alternate exchange needs consent and keeps its messages, and the lines load again', async () => {
     await exchange('rest', 'fanout');
     await exchange('events', 'topic');
-    await ask('PUT', 'policies/V/rest', { pattern: '^events$', definition: { 'alternate-exchange': 'rest' } });
     await queue('orders', 'events', 'order.*');
     await queue('unrouted', 'rest');
-    const watcher = await follow('events --limit 2');
+    const early = await follow('events');
+    await ask('PUT', 'policies/V/rest', { pattern: '^events$', definition: { 'alternate-exchange': 'rest' } });
+    expect(await early.ended()).toMatchObject({ code: 69, stderr: expect.stringContaining('now has the alternate') });
+    expect(await bench.operator.run(...words('events --yes'))).toMatchObject({
+      code: 69,
+      stderr: expect.stringMatching(/alternate exchange "rest".*add --allow-message-loss/s),
+    });
+    const watcher = await follow('events --limit 2 --allow-message-loss');
     await publish('events', ['order.new', 'other', 'order.paid'], Buffer.of(0, 255), { headers: { try: 3 } });
     const { code, stdout, stderr } = await watcher.ended();
     expect([code, watcher.keys()], stderr).toEqual([0, ['order.new', 'order.paid']]);
