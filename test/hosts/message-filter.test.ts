@@ -223,6 +223,7 @@ withLab('trixie', '--filter selects messages and leaves the others as they were'
     // A quorum queue can keep the messages for the failed node. The move must not take them for gone.
     if (fault !== 'kill' && type === 'quorum' && resumed.code === 75) {
       expect(resumed.stdout + resumed.stderr).toContain('restart-node LEADER');
+      console.log('The queue has kept the messages for the failed node.');
       await host(0).startBroker();
       await connection.close();
       await until('the restart of the leader', async () => {
