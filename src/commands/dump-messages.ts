@@ -79,10 +79,11 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
       });
   }
 
-  #keeper: BindingKeeper | undefined;
+  /** A failed check fails the run too, even if the operator accepts unknown losses. */
+  #checked: Promise<{ readonly keeper: BindingKeeper; readonly losses: readonly Loss[] }> | undefined;
 
   override async sideEffects(): Promise<readonly Loss[]> {
-    if (this.flags.follow) return (await this.#bindingKeeper()).check();
+    if (this.flags.follow) return (await this.#checkBindings()).losses;
     const { vhost, limit, remove: removes, 'allow-inexact': allowsInexact } = this.flags;
     const { dumpLosses } = await import('../amqp/dump-losses.ts');
     return dumpLosses(this.cluster, {
@@ -121,9 +122,12 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     return nothing;
   }
 
-  async #bindingKeeper(): Promise<BindingKeeper> {
-    this.#keeper ??= new (await import('../amqp/binding-keeper.ts')).BindingKeeper(this.cluster.api, this.#watched);
-    return this.#keeper;
+  #checkBindings() {
+    this.#checked ??= import('../amqp/binding-keeper.ts').then(async ({ BindingKeeper }) => {
+      const keeper = new BindingKeeper(this.cluster.api, this.#watched);
+      return { keeper, losses: await keeper.check() };
+    });
+    return this.#checked;
   }
 
   async #follow(): Promise<Result> {
@@ -132,7 +136,7 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     const { liveExchange } = await import('../describe/live-exchange.ts');
     const request = {
       ...this.#watched,
-      keeper: await this.#bindingKeeper(),
+      keeper: (await this.#checkBindings()).keeper,
       limit,
       amqpUrl,
       file: this.#file,
