@@ -18,13 +18,19 @@ export function exportDefinitions(
 }
 
 /** Returns one list of the export, and reads no further. 4.4 sends the queues and bindings last, and only while read. */
-export async function readExportedList(api: ManagementApi, kind: ObjectKind): Promise<readonly Fields[] | undefined> {
+export const readExportedList = (api: ManagementApi, kind: ObjectKind) => readList(exportDefinitions(api), kind);
+
+/** Returns one top-level list of definitions, and reads no further. */
+export async function readList(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  kind: ObjectKind,
+): Promise<readonly Fields[] | undefined> {
   let found: readonly Fields[] | undefined;
   const keep = (items: readonly Fields[]) => {
     found = items;
     return [];
   };
-  for await (const _ of rewriteList(exportDefinitions(api), kind, keep)) if (found !== undefined) break;
+  for await (const _ of rewriteList(chunks, kind, keep)) if (found !== undefined) break;
   return found;
 }
 

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { completeExport } from '../api/complete-export.ts';
-import { type Fields, rewriteList } from '../api/definitions.ts';
+import { type Fields, readList, rewriteList } from '../api/definitions.ts';
 import { isConnectionLost } from '../api/errors.ts';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.ts';
 import type { Overview } from '../api/overview.ts';
@@ -22,7 +22,7 @@ export interface ExportFallback {
 
 /**
  * Wraps an API to fall back to a node tool if exporting definitions fails with HTTP 5xx, as it always does with a
- * non-ASCII cluster name, and to add the internal exchanges and queues that an export omits.
+ * non-ASCII cluster name, and to correct an export that could not be imported, or that omits queues.
  * All reads of a whole cluster's definitions go through here.
  */
 export function withExportFallback(api: ManagementApi, { nodes, warn }: ExportFallback): ManagementApi {
@@ -64,9 +64,11 @@ async function* streamExport(
     mayBreakOff = !isAscii(name);
     const isReadWhole = hasTotals || version === undefined || mayBreakOff;
     const chunks = isReadWhole ? [await completeExport(api, await buffer(overHttp), options)] : overHttp;
-    yield* version !== undefined && hasFeature(version, 'internal_exchanges_in_export')
-      ? chunks
-      : withInternalExchanges(api, chunks, options);
+    const complete =
+      version !== undefined && hasFeature(version, 'internal_exchanges_in_export')
+        ? chunks
+        : withInternalExchanges(api, chunks, options);
+    yield* version === undefined ? complete : withoutExclusiveBindings(complete, version);
   } catch (error) {
     // These errors come before any chunk is yielded.
     if (!(error instanceof QueueUnlisted || isServerError(error) || (mayBreakOff && isConnectionLost(error))))
@@ -102,6 +104,21 @@ async function* withInternalExchanges(
     const present = new Set(exported.map(objectKey));
     return [...exported, ...internal.filter((exchange) => !present.has(objectKey(exchange)))];
   });
+}
+
+/** The broker refuses to import a binding whose queue is missing. */
+export async function* withoutExclusiveBindings(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  version: string,
+): AsyncGenerator<Uint8Array, void> {
+  if (!hasFeature(version, 'exclusive_bindings_in_export')) return yield* chunks;
+  // The bindings may come before the queues.
+  const whole = await Array.fromAsync(chunks);
+  const queues = new Set((await readList(whole, 'queues'))?.map(objectKey));
+  const hasTarget = ({ vhost, destination: name, destination_type: type }: Fields) =>
+    type !== 'queue' || queues.has(objectKey({ vhost, name } as Fields));
+  const bindings = (await readList(whole, 'bindings')) ?? [];
+  yield* bindings.every(hasTarget) ? whole : rewriteList(whole, 'bindings', (all) => all.filter(hasTarget));
 }
 
 /** Lists the internal exchanges that clients have declared in one virtual host or in all. Throws API errors. */

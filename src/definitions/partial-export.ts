@@ -8,7 +8,7 @@ import type { Overview } from '../api/overview.ts';
 import { listVhostPermissions, listVhostTopicPermissions } from '../api/permissions.ts';
 import { asRecord } from '../api/shapes.ts';
 import { mapSideBySide } from '../async/side-by-side.ts';
-import { isAscii, listInternalExchanges, readExporter } from '../cluster/export-fallback.ts';
+import { isAscii, listInternalExchanges, readExporter, withoutExclusiveBindings } from '../cluster/export-fallback.ts';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.ts';
 import { hasFeature } from '../versions/capabilities.ts';
 import { vhostKinds } from './document.ts';
@@ -69,7 +69,7 @@ export const unlessRefused = <Answer>(request: Promise<Answer>): Promise<Answer 
 async function fetchPart(api: ManagementApi, vhost: string, version: string, options: Waiting) {
   const isDescribed = hasFeature(version, 'vhost_settings_in_export') && !hasFeature(version, 'stored_vhost_in_export');
   const [chunks, described, internal] = await Promise.all([
-    Array.fromAsync(exportDefinitions(api, vhost, options)),
+    Array.fromAsync(withoutExclusiveBindings(exportDefinitions(api, vhost, options), version)),
     isDescribed ? api.request('GET', path`vhosts/${vhost}`, { ...options, query: { disable_stats: true } }) : {},
     hasFeature(version, 'internal_exchanges_in_export') ? [] : listInternalExchanges(api, vhost, options),
   ]);

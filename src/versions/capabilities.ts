@@ -144,6 +144,8 @@ export const features = {
   import_of_operator_policies: { since: '3.9.0' },
   // rabbit_mgmt_wm_definitions: later it lists the exchanges like the node tool.
   internal_exchanges_in_export: { until: ['4.2.9', '4.3.3'] },
+  // With that change it also lists the bindings of exclusive queues, but not these queues.
+  exclusive_bindings_in_export: { since: ['4.2.9', '4.3.3'], until: '4.4.0' },
   // rabbit_mgmt_wm_definitions: a virtual host has more than its name; later its stored metadata, without the node's defaults.
   vhost_settings_in_export: { since: '3.13.4' },
   stored_vhost_in_export: { since: ['4.2.9', '4.3.3'] },

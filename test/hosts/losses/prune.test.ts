@@ -127,6 +127,7 @@ withLab('trixie', 'one file describes one team', (lab) => {
     writeFileSync(file, good);
     expect((await prune('--yes')).stderr).toContain('- queue raft');
     await type('diff-definitions FILE');
+    expect((await type('export_definitions -')).stdout).not.toContain('"mine"');
     expect([await names('queues'), await names('exchanges'), await names('policies')]).toEqual([
       ['mine', 'orders'],
       [],
