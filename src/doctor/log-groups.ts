@@ -1,11 +1,13 @@
 // Groups the warnings and errors of a broker's log by their wording, whether or not rabbitctl knows them.
 
-import { parseDisconnect } from '../checks/applications/disconnects.ts';
+import { clientOf, parseEntry } from '../checks/applications/client-entry.ts';
 import { type LoggingNode, readSelected } from '../checks/applications/read-refusals.ts';
-import { parseRefusal } from '../checks/applications/refusal.ts';
+import { withoutNames } from '../checks/applications/refusal.ts';
 import { crashReasons } from '../checks/facts/crash-reasons.ts';
-import { isAboutClient, logEntries, timeOfEntry } from '../checks/facts/log-entries.ts';
+import { isAboutClient, isOfClient, logEntries, timeOfEntry } from '../checks/facts/log-entries.ts';
+import { formatNumber } from '../checks/finding.ts';
 import { shorten } from '../format/prose.ts';
+import { duration } from '../format/time-text.ts';
 import { script } from '../ssh/script.ts';
 import { hideInLog } from '../text/hide-secrets.ts';
 
@@ -17,43 +19,57 @@ export interface LogGroup {
   /** The latest entry on one line, without secrets. Of a crash, only the reason. */
   readonly text: string;
   /** The latest first. A caller can look for names in `whole`, which is not for display. */
-  readonly entries: readonly { readonly whole: string; readonly text: string }[];
+  readonly entries: readonly Logged[];
   /** A client may have chosen some of its words. */
   readonly isAboutClient: boolean;
+  /** The error of one client's connection. */
+  readonly isOfClient: boolean;
+  /** Healthy brokers log it too. */
+  readonly isOrdinary: boolean;
 }
 
-/** Reads the groups since the node's last boot, the latest first. Throws like `readClientLog`. */
+/** Reads the groups of a node's log, the latest first. Throws like `readClientLog`. */
 export async function readLogGroups(node: LoggingNode, logFiles: readonly string[], now: number) {
   const { lines, zone, ahead } = await readSelected(node, logFiles, now, {
     onNode: script('doctor/scripts/logged-warnings.sh'),
     filter: `${script('doctor/scripts/select-warnings.sh')}select_warnings`,
   });
-  return groupWarnings(lines, zone, now + ahead).map((group) => ({ ...group, last: group.last - ahead }));
+  return groupWarnings(lines, zone, now, ahead);
 }
 
-/** Groups the lines of `select_warnings`. Leaves out what healthy brokers write, and counts only the last hour of a group. */
-export function groupWarnings(lines: readonly string[], zone: string, now: number): readonly LogGroup[] {
-  const all = lines.flatMap((line) => parseLine(line, zone)).toSorted((one, other) => one.time - other.time);
+/**
+ * Groups the lines of `select_warnings`, and counts only the last hour of a group. Leaves out restarts and what healthy
+ * brokers write, but never the error of a client. The node's clock is `ahead` by so many ms.
+ */
+export function groupWarnings(lines: readonly string[], zone: string, now: number, ahead = 0): readonly LogGroup[] {
+  const all = lines.flatMap((line) => parseLine(line, zone, ahead)).toSorted((one, other) => one.time - other.time);
   const isInRestart = restartsIn(all);
   const groups = new Map<string, Logged[]>();
   for (const logged of all) {
-    if (!/^(warn|erro|crit|aler|emer)/.test(logged.level) || logged.isKnown || isInRestart(logged)) continue;
-    const key = shapeOf(logged.text);
+    const { level, isOfClient, isOrdinary, text, cause, channel } = logged;
+    if (!isOfClient && (!/^(warn|erro|crit|aler|emer)/.test(level) || isOrdinary || isInRestart(logged))) continue;
+    const key = isOfClient ? `${isOrdinary} ${channel?.operation} ${kindOf(cause)}` : shapeOf(text);
     groups.set(key, [logged, ...(groups.get(key) ?? [])]);
   }
   return [...groups.values()]
     .flatMap((same) =>
-      same.slice(0, 1).map(({ level, time, text }) => ({
+      same.slice(0, 1).map(({ level, time, text, isOfClient, isOrdinary }) => ({
         level,
         count: Math.max(1, countOf(same.filter((one) => one.time > now - 3_600_000))),
         last: time,
         text,
         entries: same,
         isAboutClient: same.some((one) => one.isAboutClient),
+        isOfClient,
+        isOrdinary,
       })),
     )
     .toSorted((one, other) => other.last - one.last);
 }
+
+/** `3 times, last 5 min ago`. */
+export const howOften = (count: number, last: number, now: number): string =>
+  `${count === 1 ? 'once,' : `${formatNumber(count)} times, last`} ${duration(Math.max(0, Math.round((now - last) / 1000)))} ago`;
 
 /** A process, its supervisor and its behaviour each report the same crash. */
 function countOf(same: readonly Logged[]): number {
@@ -67,26 +83,39 @@ function countOf(same: readonly Logged[]): number {
 
 type Logged = ReturnType<typeof parseLine>[number];
 
-function parseLine(line: string, zone: string) {
+function parseLine(line: string, zone: string, ahead: number) {
   const [, count = '', joined = ''] = /^(\d+) (.*)/s.exec(line) ?? [];
   const entries = logEntries(joined.replaceAll('\x1f', '\n'));
   const [entry] = entries;
-  const time = timeOfEntry(entry?.time ?? '', zone);
+  const time = timeOfEntry(entry?.time ?? '', zone) - ahead;
   if (entry === undefined || Number.isNaN(time)) return [];
   const whole = entries.map(({ text }) => text).join('\n');
   const prefixed = whole.replace(/^/gm, `2000-01-01 00:00:00.000000 [${entry.level}] <0.0.0> `);
   const crash = crashReasons(prefixed).find(({ kind }) => kind === 'crash');
-  const text = crash
-    ? `crash: ${crash.text}`
-    : shorten(withoutData(hideInLog(whole, [])).replace(/\s+/g, ' ').trim(), 400);
-  // The checks of clients report these, with their remedies.
-  const single = `${entry.time} [${entry.level}] <0.0.0> ${whole.replaceAll('\n', '\x1f')}`;
-  const isReported = parseRefusal(single, zone) !== undefined || parseDisconnect(single, zone) !== undefined;
-  const isKnown = isReported || ofHealthyBrokers.some((pattern) => pattern.test(text));
+  const text = crash ? `crash: ${crash.text}` : onOneLine(whole);
+  const parsed = parseEntry(`${entry.time} [${entry.level}] <0.0.0> ${whole.replaceAll('\n', '\x1f')}`, zone);
+  const { vhost } = parsed?.connection ?? {};
+  const operation = /^operation (\S+) caused a /.exec(parsed?.text ?? '')?.[1];
   return [
-    { count: Number(count), time, level: entry.level, text, whole, isKnown, isAboutClient: isAboutClient(entry) },
+    {
+      count: Number(count),
+      time,
+      level: entry.level,
+      text,
+      whole,
+      isOrdinary: ofHealthyBrokers.some((pattern) => pattern.test(text)),
+      isAboutClient: isAboutClient(entry),
+      isOfClient: isOfClient(entry),
+      client: parsed ? clientOf(parsed) : '',
+      /** The text without the heading that names the client. */
+      cause: parsed?.connection ? onOneLine(parsed.text) : text,
+      /** Set if a request of AMQP 0-9-1 has ended the channel. */
+      channel: vhost !== undefined && operation !== undefined ? { vhost, operation } : undefined,
+    },
   ];
 }
+
+const onOneLine = (text: string): string => shorten(withoutData(hideInLog(text, [])).replace(/\s+/g, ' ').trim(), 400);
 
 /** Erlang prints the state, mailbox and arguments of a process. They may hold messages, or passwords without a key. */
 const withoutData = (text: string): string =>
@@ -103,6 +132,13 @@ const shapeOf = (text: string): string =>
     .replace(/'[^']*'|"[^"]*"|\S*[\d@]\S*/g, '')
     .replace(/[^a-z]+/gi, ' ')
     .slice(0, 120);
+
+/** The broker's own words at both ends of a client's error, and the argument that it refuses. */
+const kindOf = (cause: string): string =>
+  withoutNames(cause.replace(/ arg '([\w-]+)'/, ' $1').replace(/^vhost .* not found$/, 'vhost not found'))
+    .replace(/'.*…$|\S*[\d@]\S*/g, '')
+    .replace(/[^a-z]+/gi, ' ')
+    .slice(0, 240);
 
 /**
  * A restart causes warnings without number, on every member. So nothing counts before this node's last boot, nor from

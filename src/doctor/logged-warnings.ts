@@ -1,12 +1,13 @@
 import { listLogFiles } from '../checks/applications/read-refusals.ts';
 import { type DoctorItem, type ExaminedNode, firstFailure, ok, warning } from '../checks/doctor-item.ts';
 import { askEach, withoutResult } from '../checks/facts/node-queries.ts';
-import { formatNumber, type HealthFinding, type HealthNote, type Subject } from '../checks/finding.ts';
+import type { HealthFinding, HealthNote, Subject } from '../checks/finding.ts';
 import type { Node } from '../cluster/cluster.ts';
 import { asUnknown } from '../errors.ts';
 import { visible } from '../format/visible.ts';
 import { commandToType, lines } from '../text/advice.ts';
-import { type LogGroup, readLogGroups } from './log-groups.ts';
+import { errorsOfQueues, judgeClientErrors } from './client-errors.ts';
+import { howOften, type LogGroup, readLogGroups } from './log-groups.ts';
 
 export interface HeardLog {
   /** Undefined if the log was not read. */
@@ -28,7 +29,7 @@ export type Symptom = HealthFinding | HealthNote;
 
 /**
  * Adds the groups of each node's log, and the findings of `health` that are critical or send the reader here. A group
- * that names the queue of a finding is shown with that finding, and only there.
+ * that names the queue of a finding is shown with that finding, and only there. The errors of clients are listed in full.
  */
 export function withWarnings(
   examined: readonly ExaminedNode[],
@@ -37,7 +38,8 @@ export function withWarnings(
   now: number,
 ): readonly ExaminedNode[] {
   const groupsAbout = ({ objects = [] }: Symptom, node: string) =>
-    (logs.get(node)?.groups ?? []).flatMap((group) => naming(objects, group));
+    (logs.get(node)?.groups ?? []).flatMap((group) => (group.isOfClient ? [] : naming(objects, group)));
+  const allGroups = [...logs.values()].flatMap(({ groups = [] }) => groups);
   const explaining = (symptom: Symptom) => [...logs.keys()].filter((node) => groupsAbout(symptom, node).length > 0);
   const failing = examined.filter(firstFailure).map(({ node }) => node);
   const doctor = commandToType('doctor');
@@ -61,8 +63,9 @@ export function withWarnings(
       // The reader has followed that line already.
       const advice = symptom.advice.split('\n').filter((line) => !line.includes(doctor));
       const elsewhere = explaining(symptom);
-      const say = (cause: string, ...more: readonly string[]) =>
-        warning(symptom.check, lines(problem, cause), lines(...more));
+      const errors = errorsOfQueues(symptom.objects ?? [], allGroups, now);
+      const say = (cause: string | false, ...more: readonly string[]) =>
+        warning(symptom.check, lines(problem, cause, ...errors), lines(...more));
       if (about.length > 0) {
         const item = say(lines('The log of this node says:', ...groupLines(about, now)), ...meanings(about), ...advice);
         // While a member is away, the logs of the others have only its consequences.
@@ -74,7 +77,7 @@ export function withWarnings(
       const suspects = [...new Set([...away, ...failing])].filter((name) => name !== node);
       if (suspects.length > 0)
         return [
-          say(`doctor found no cause on this node. Look at ${suspects.join(', ')} first, where a check has failed.`),
+          say(`doctor found no known pattern on this node. Look at ${suspects.join(', ')} first, where a check has failed.`),
         ];
       if (symptom.node === undefined && node !== firstSound)
         return [warning(symptom.check, `concerns the whole cluster: see the report on ${firstSound}`)];
@@ -87,24 +90,23 @@ export function withWarnings(
             ...advice,
           ),
         ];
-      return [
-        say(
-          `doctor found no cause${groups === undefined ? ', but did not read the log' : ' on this node or in its log since the last boot'}.`,
-          ...advice,
-        ),
-      ];
+      const gap = groups === undefined ? ', but did not read the log' : '';
+      return [say(errors.length === 0 && `doctor found no known pattern that explains this${gap}.`, ...advice)];
     });
+    const ofClients = (groups ?? []).filter(({ isOfClient }) => isOfClient);
     const rest = (groups ?? []).filter(
-      (group) => !explained.some(({ entries }) => entries === group.entries) && group.last > now - 3_600_000,
+      ({ isOfClient, entries, last }) =>
+        !isOfClient && !explained.some((one) => one.entries === entries) && last > now - 3_600_000,
     );
     const heard = [...gaps, ...judgeGroups(node, rest, now)];
     const added = [
+      { title: 'the errors of its clients', items: judgeClientErrors(node, ofClients, now) },
       { title: 'its warnings and errors of the last hour', items: heard },
       { title: symptomsTitle, items: found },
     ];
     const kept = branches.map(({ title, items }) => ({
       title,
-      items: items.flatMap((item) => withoutRepeats(item, [...explained, ...rest.slice(0, mostShown)])),
+      items: items.flatMap((item) => withoutRepeats(item, [...explained, ...ofClients, ...rest.slice(0, mostShown)])),
     }));
     return { node, branches: [...kept, ...added.filter(({ items }) => items.length > 0)] };
   });
@@ -124,7 +126,7 @@ const mostShown = 8;
 function withoutRepeats(item: DoctorItem, groups: readonly LogGroup[]): readonly DoctorItem[] {
   const [heading, ...errors] = item.problem.split('\n');
   if (item.name !== 'log' || item.level !== 'warning' || errors.length === 0) return [item];
-  const others = errors.filter((line) => !groups.some(({ text }) => text.startsWith(line.slice(20, 220))));
+  const others = errors.filter((line) => !groups.some(({ entries }) => entries.some(({ text }) => text.startsWith(line.slice(20, 220)))));
   const shapeOf = (line: string) => line.replace(/\d+/g, '');
   const kinds = [...new Map(others.map((line) => [shapeOf(line), line]))].map(([shape, last]) => {
     const count = others.filter((line) => shapeOf(line) === shape).length;
@@ -167,11 +169,9 @@ function judgeGroups(node: string, groups: readonly LogGroup[], now: number): re
 }
 
 function groupLines(groups: readonly LogGroup[], now: number): readonly string[] {
-  const shown = groups.slice(0, mostShown).map(({ count, last, level, text }) => {
-    const seconds = Math.max(0, Math.round((now - last) / 1000));
-    const ago = seconds < 120 ? `${seconds} s ago` : `${formatNumber(Math.round(seconds / 60))} min ago`;
-    return `${count === 1 ? 'once,' : `${formatNumber(count)} times, last`} ${ago}: [${level}] ${visible(text)}`;
-  });
+  const shown = groups
+    .slice(0, mostShown)
+    .map(({ count, last, level, text }) => `${howOften(count, last, now)}: [${level}] ${visible(text)}`);
   return groups.length > mostShown ? [...shown, `and ${groups.length - mostShown} other kinds`] : shown;
 }
 

@@ -3,7 +3,7 @@ import { type DoctorItem, warning } from '../checks/doctor-item.ts';
 import { joinNames } from '../checks/finding.ts';
 import { commandToType } from '../text/advice.ts';
 
-/** Warns of each cause for which clients have lost a connection or a channel at least three times of late. */
+/** Warns of each cause for which clients have lost a connection at least three times of late. */
 export function judgeDisconnects(node: string, disconnects: readonly Disconnect[], now: number): readonly DoctorItem[] {
   return Object.entries(textsFor(node)).flatMap(([kind, [problem, advice]]) => {
     // A client cannot miss its heartbeats more often than every few minutes.
@@ -27,14 +27,6 @@ const textsFor = (node: string): Record<DisconnectKind, readonly [problem: strin
   abrupt: [
     'connections have ended without being closed',
     'The client crashes or exits without closing its connection: read its log. Or a proxy drops idle connections: set a heartbeat below its idle timeout.',
-  ],
-  'delivery-tag': [
-    'consumers have lost their channel for an unknown delivery tag',
-    'These consumers must acknowledge each message only once, on the channel that delivered it, and not at all with automatic acknowledgement.',
-  ],
-  locked: [
-    'clients get RESOURCE_LOCKED for an exclusive queue',
-    `Such a queue serves one connection. Give each client its own queue name, or declare it without exclusive everywhere. List the owners: ${commandToType('list_queues', ['name', 'exclusive', 'owner_pid'], { 'all-vhosts': true })}`,
   ],
   'plain-port': [
     'clients speak TLS to a port without TLS',

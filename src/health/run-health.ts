@@ -11,6 +11,7 @@ import {
 } from '../config/health-thresholds.ts';
 import { targetHint } from '../config/node-settings.ts';
 import type { Settings } from '../config/settings.ts';
+import { withChannelErrors } from '../doctor/client-errors.ts';
 import { ConfigError, UsageError } from '../errors.ts';
 import type { StreamColours } from '../format/colours.ts';
 import { folded } from '../format/prose.ts';
@@ -77,7 +78,8 @@ export function runHealth(context: HealthContext): Result {
       const unreplicated = unreplicatedWatcher();
       const onQueue = flags.nagios ? undefined : unreplicated.visit;
       const check = () => takeHealth(cluster, { ...options, diagnoses: !flags.nagios, onQueue, onListed });
-      const report = await (flags.probe ? (await import('./probe/probe.ts')).checkAndProbe(context, check) : check());
+      const checked = await (flags.probe ? (await import('./probe/probe.ts')).checkAndProbe(context, check) : check());
+      const report = flags.nagios || options.apiOnly ? checked : await withEvidence(cluster, checked);
       const noted = unreplicated.addNote(report, options.skip);
       const withNotes = async () => ({ ...report, notes: await notesOf(cluster, noted, options, listed) });
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
@@ -90,6 +92,18 @@ export function runHealth(context: HealthContext): Result {
       return flags.nagios && isUnknown(report) ? 3 : exitCodeOf[report.level];
     },
   };
+}
+
+/** Reads no log while a node is away, because requests may then hang, nor where the check of clocks could not log in. */
+async function withEvidence(cluster: Cluster, report: HealthReport): Promise<HealthReport> {
+  const { nodes, findings, notes = [], notChecked } = report;
+  if (nodes.some(({ running }) => !running) || findings.some(({ check }) => check === 'reach')) return report;
+  const names = nodes
+    .map(({ name }) => name)
+    .filter((name) => !notChecked.some(({ check, node = name }) => check === 'clock' && node === name));
+  const all = await withChannelErrors([...findings, ...notes], () => cluster.named(names));
+  const noted = report.notes && all.filter((one) => one.level === 'ok');
+  return { ...report, findings: all.filter((one) => one.level !== 'ok'), notes: noted };
 }
 
 /** A critical cluster may let further requests hang, so its policies and logs are not read. */

@@ -1,3 +1,4 @@
+import { shownName } from '../../format/visible.ts';
 import { logEntries, timeOfEntry } from '../facts/log-entries.ts';
 
 /** An entry that `select_refusals` keeps. */
@@ -41,6 +42,12 @@ export function parseEntry(line: string, zone: string): ClientEntry | undefined 
   if (end === undefined || (hasName && ends.length > 1) || /^inf/i.test(entry.level)) return undefined;
   const connection = { host, ...factsOf(text.slice(0, end.index)) };
   return { time, text: text.slice(end.index + end[0].length).trimStart(), connection, mayBeForged };
+}
+
+/** `user app from 10.0.0.9`, as far as the entry says. */
+export function clientOf({ connection, text }: ClientEntry): string {
+  const { user, host = / and peer (\S+):\d+$/.exec(text)?.[1] } = connection ?? {};
+  return [user && `user ${shownName(user)}`, host && `from ${shownName(host)}`].filter(Boolean).join(' ');
 }
 
 const headingStart =

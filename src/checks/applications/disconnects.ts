@@ -1,5 +1,4 @@
-import { shownName } from '../../format/visible.ts';
-import { parseEntry } from './client-entry.ts';
+import { clientOf, parseEntry } from './client-entry.ts';
 
 /**
  * Erlang logs an alert by itself, and later versions of RabbitMQ repeat it with the client's address. Versions of Erlang
@@ -11,12 +10,10 @@ const alert = (side: string, reason: RegExp) =>
     'i',
   );
 
-/** How the log's text begins if a client loses its connection or channel for a cause that pauses no run. */
+/** How the log's text begins if a client loses its connection for a cause that pauses no run. */
 const signs = {
   heartbeat: /^missed heartbeats from client/,
   abrupt: /^client unexpectedly closed TCP connection/,
-  'delivery-tag': /^operation \S+ caused a \w+ exception precondition_failed: "?unknown delivery tag/,
-  locked: /^operation \S+ caused a \w+ exception resource_locked: "?cannot obtain exclusive access/,
   // Before 4.1, the log has only the first bytes of the handshake.
   'plain-port': /^(?:TLS client detected on non-TLS|\{bad_header,<<22,3,)/,
   // With TLS 1.3, OpenSSL sends its alert (record type 21) unencrypted, and Erlang logs a bad record MAC.
@@ -47,9 +44,7 @@ export function parseDisconnect(line: string, zone: string): Disconnect | undefi
   const entry = parseEntry(line, zone);
   const kind = entry && (Object.keys(signs) as DisconnectKind[]).find((name) => signs[name].test(entry.text));
   if (entry === undefined || kind === undefined) return undefined;
-  const { user, host = / and peer (\S+):\d+$/.exec(entry.text)?.[1] } = entry.connection ?? {};
   // Without a user, it is a port check or a refused login.
-  if (kind === 'abrupt' && user === undefined) return undefined;
-  const client = [user && `user ${shownName(user)}`, host && `from ${host}`].filter(Boolean).join(' ');
-  return { kind, client, times: [entry.time] };
+  if (kind === 'abrupt' && entry.connection?.user === undefined) return undefined;
+  return { kind, client: clientOf(entry), times: [entry.time] };
 }

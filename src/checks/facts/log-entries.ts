@@ -59,20 +59,16 @@ function fieldsOfJson(line: string): Partial<LogEntry> {
 export const allowsForgedEntries = (log: string): boolean => log.split('\n').some((line) => oldLine.test(line));
 
 /** True if the entry repeats what a client chose, such as its login name. No such entry tells the state of the node. */
-export const isAboutClient = ({ time, text }: LogEntry): boolean => time !== '' && aboutClient.test(text);
+export const isAboutClient = (entry: LogEntry): boolean =>
+  entry.time !== '' && (ofClient.test(entry.text) || namesOfClient.test(entry.text));
 
-const aboutClient = new RegExp(
-  [
-    /^(?:(?:channel )?error on|accept\w+|closing) [\w. -]*connection/,
-    /^connection (?:<|from |\S+ -> )/,
-    /^(?:HTTP access denied|(?:web )?(?:MQTT|STOMP) |consumer |FORMATTER CRASH)/,
-    /^Ranch listener [^\n]* connection process/,
-    /^[^\n]*\b(?:queue|exchange|user|client id) ['"]/,
-  ]
-    .map(({ source }) => source)
-    .join('|'),
-  'i',
-);
+/** True if the entry is about the connection of one client. */
+export const isOfClient = ({ text }: LogEntry): boolean =>
+  ofClient.test(text) || /^(?:TLS server: |\{tls_alert,)/.test(text);
+
+const ofClient =
+  /^(?:(?:(?:channel )?error on|accept\w+|closing) [\w. -]*connection|connection (?:<|from |\S+ -> )|HTTP access denied|(?:web )?(?:MQTT|STOMP) |consumer |FORMATTER CRASH)/i;
+const namesOfClient = /^(?:Ranch listener [^\n]* connection process|[^\n]*\b(?:queue|exchange|user|client id) ['"])/i;
 
 export const withoutClientEntries = (log: string): string =>
   logText(logEntries(log).filter((entry) => !isAboutClient(entry)));
