@@ -242,7 +242,7 @@ function extractReason(answer: ErrorBody | undefined): string | undefined {
 }
 
 /** RabbitMQ escapes its reasons for HTML, and writes Erlang tuples as lists and Erlang strings as lists of codes. */
-function decodeReason(reason: unknown): string {
+export function decodeReason(reason: unknown): string {
   if (Array.isArray(reason)) {
     const isText = reason.length > 0 && reason.every((item) => Number.isInteger(item) && item >= 32 && item < 0x110000);
     return isText ? decodeReason(String.fromCodePoint(...reason)) : reason.map(decodeReason).join(', ');

@@ -10,9 +10,11 @@ import { checkQueue } from '../checks/queue-health/queues.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireVisibility } from '../cluster/visibility.ts';
 import type { Settings } from '../config/settings.ts';
+import { withChannelErrors } from '../doctor/client-errors.ts';
 import { asUnknown, CheckFailed, NotFound, type ReportGap } from '../errors.ts';
 import { configuredOptions } from '../health/run-health.ts';
 import { skippedChecks } from '../health/take-health.ts';
+import { mayReachNode } from '../lists/unseen-consumers.ts';
 import { typeOfQueue } from '../queues/quorum/convert.ts';
 import { getDefinition } from '../queues/rules/delivery-limit.ts';
 import { readVhostPolicies } from '../queues/rules/policy.ts';
@@ -236,8 +238,10 @@ async function askHealth(
   const snapshot = { cluster, limits: options.limits, nodes: [member], apiOnly: true, hasNotes: true };
   const { found, notes = [], notChecked } = await checkQueue(member, snapshot, scanned);
   const isWanted = ({ check }: { readonly check: string }) => !skippedChecks(options).includes(check);
+  const logging = mayReachNode(settings) ? view.flatMap(({ name, running }) => (name && running ? name : [])) : [];
+  const findings = await withChannelErrors([...found, ...notes].filter(isWanted), () => cluster.named(logging));
   return {
-    findings: [...found, ...notes].filter(isWanted).map(({ check, level, problem, advice }) => ({
+    findings: findings.map(({ check, level, problem, advice }) => ({
       check,
       level: level === 'ok' ? 'note' : level,
       message: problem,

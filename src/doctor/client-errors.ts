@@ -42,13 +42,17 @@ export function errorsOfQueues(objects: readonly Subject[], groups: readonly Log
   const queueIn = (whole: string) => /queue '.*?' in vhost '.*?'/s.exec(whole)?.[0];
   const naming = kinds(({ whole }) => names.has(queueIn(whole) ?? ''));
   const ofConsumers = kinds(
-    ({ whole, channel }) => !!channel && vhosts.has(channel.vhost) && consumes.test(channel.operation) && !queueIn(whole),
+    ({ whole, channel }) =>
+      !!channel && vhosts.has(channel.vhost) && consumes.test(channel.operation) && !queueIn(whole),
   );
   const section = (heading: string, some: readonly Entries[]) =>
     some.length === 0 ? [] : [heading, ...errorLines(some, now, 5).map((line) => `  ${line}`)];
   return [
     ...section(`These errors in the log name ${names.size === 1 ? 'the queue' : 'one of the queues'}:`, naming),
-    ...section('Consumers in the same virtual host have lost their channel. The log does not say of which queue:', ofConsumers),
+    ...section(
+      'Consumers in the same virtual host have lost their channel. The log does not say of which queue:',
+      ofConsumers,
+    ),
     ...remedies([...naming, ...ofConsumers]),
   ];
 }
@@ -69,7 +73,10 @@ export async function withChannelErrors<Found extends Finding<string> & { readon
   const files = await (nodes[0] && listLogFiles(nodes[0].api).catch(asUnknown));
   const now = Date.now();
   const logs = await askEach(nodes, (node) => readLogGroups(node, files?.get(node.name) ?? [], now));
-  return found.map((one) => ({ ...one, advice: lines(...errorsOfQueues(one.objects ?? [], logs.found, now), one.advice) }));
+  return found.map((one) => ({
+    ...one,
+    advice: lines(...errorsOfQueues(one.objects ?? [], logs.found, now), one.advice),
+  }));
 }
 
 /** Of one kind, the latest first. */

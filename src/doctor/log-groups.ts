@@ -7,7 +7,6 @@ import { crashReasons } from '../checks/facts/crash-reasons.ts';
 import { isAboutClient, isOfClient, logEntries, timeOfEntry } from '../checks/facts/log-entries.ts';
 import { formatNumber } from '../checks/finding.ts';
 import { shorten } from '../format/prose.ts';
-import { duration } from '../format/time-text.ts';
 import { script } from '../ssh/script.ts';
 import { hideInLog } from '../text/hide-secrets.ts';
 
@@ -68,8 +67,11 @@ export function groupWarnings(lines: readonly string[], zone: string, now: numbe
 }
 
 /** `3 times, last 5 min ago`. */
-export const howOften = (count: number, last: number, now: number): string =>
-  `${count === 1 ? 'once,' : `${formatNumber(count)} times, last`} ${duration(Math.max(0, Math.round((now - last) / 1000)))} ago`;
+export function howOften(count: number, last: number, now: number): string {
+  const seconds = Math.max(0, Math.round((now - last) / 1000));
+  const [size, unit] = seconds < 120 ? [1, 's'] : seconds < 7200 ? [60, 'min'] : [3600, 'h'];
+  return `${count === 1 ? 'once,' : `${formatNumber(count)} times, last`} ${formatNumber(Math.round(seconds / size))} ${unit} ago`;
+}
 
 /** A process, its supervisor and its behaviour each report the same crash. */
 function countOf(same: readonly Logged[]): number {

@@ -77,7 +77,9 @@ export function withWarnings(
       const suspects = [...new Set([...away, ...failing])].filter((name) => name !== node);
       if (suspects.length > 0)
         return [
-          say(`doctor found no known pattern on this node. Look at ${suspects.join(', ')} first, where a check has failed.`),
+          say(
+            `doctor found no known pattern on this node. Look at ${suspects.join(', ')} first, where a check has failed.`,
+          ),
         ];
       if (symptom.node === undefined && node !== firstSound)
         return [warning(symptom.check, `concerns the whole cluster: see the report on ${firstSound}`)];
@@ -124,9 +126,14 @@ const mostShown = 8;
 
 /** The excerpt of the latest errors leaves out those that a group shows, and has each kind of the others once. */
 function withoutRepeats(item: DoctorItem, groups: readonly LogGroup[]): readonly DoctorItem[] {
+  // That check knows only some errors, so it must not deny the others.
+  if (item.name === 'clients' && item.level === 'ok' && groups.some(({ isOfClient }) => isOfClient))
+    return [{ ...item, problem: 'no known pattern of lasting refusals; the errors in the log are listed below' }];
   const [heading, ...errors] = item.problem.split('\n');
   if (item.name !== 'log' || item.level !== 'warning' || errors.length === 0) return [item];
-  const others = errors.filter((line) => !groups.some(({ entries }) => entries.some(({ text }) => text.startsWith(line.slice(20, 220)))));
+  const others = errors.filter(
+    (line) => !groups.some(({ entries }) => entries.some(({ text }) => text.startsWith(line.slice(20, 220)))),
+  );
   const shapeOf = (line: string) => line.replace(/\d+/g, '');
   const kinds = [...new Map(others.map((line) => [shapeOf(line), line]))].map(([shape, last]) => {
     const count = others.filter((line) => shapeOf(line) === shape).length;

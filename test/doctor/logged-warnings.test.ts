@@ -8,6 +8,7 @@ import { type Symptom, withWarnings } from '../../src/doctor/logged-warnings.ts'
 import { treeText } from '../../src/doctor/run-doctor.ts';
 import { script } from '../../src/ssh/script.ts';
 import { commandToType } from '../../src/text/advice.ts';
+import { channelError, exception } from '../checks/applications/log-lines.ts';
 import { seeded } from '../helpers/properties.ts';
 
 const now = Date.parse('2030-01-01T12:00:00Z');
@@ -117,7 +118,7 @@ test('a finding that points to doctor is explained, or said to be unexplained', 
   const cause = logged('__events_1799101834631463128 [osiris_replica_reader:init/1] could not connect replica to b');
   expect(doctor(cause, [symptom])).toMatch(/could not connect replica.*\n.*6000 to 6500.*\n {2}Fix first: quorum/);
   const text = doctor(logged('other events are odd'), [symptom]);
-  expect(text).toContain('doctor found no cause');
+  expect(text).toContain('doctor found no known pattern');
   expect(text).not.toContain('No check failed');
   expect(doctor('', [{ ...symptom, advice: 'Add replicas.' }])).toContain('No check failed');
 });
@@ -153,8 +154,8 @@ test('a finding about the cluster is shown once, with what else is known about i
   const nodes = ['rabbit@a', 'rabbit@b'].map((node) => ({ node, branches: [] }));
   const tie: Symptom = { ...symptom, check: 'policies', level: 'ok', problem: 'x, y tie', advice: 'Merge them.' };
   const text = treeText(withWarnings(nodes, new Map(), [symptom, tie], now), false);
-  expect(text.match(/lose their majority|x, y tie|see the report on rabbit@a|no cause/g)).toHaveLength(3);
-  expect(text).not.toContain('no cause');
+  expect(text.match(/lose their majority|x, y tie|see the report on rabbit@a|no known pattern/g)).toHaveLength(3);
+  expect(text).not.toContain('no known pattern');
 });
 
 test('equal errors in the excerpt are one line, and the verdict names the warning', () => {
@@ -169,4 +170,40 @@ test('equal errors in the excerpt are one line, and the verdict names the warnin
 test('explains a damaged segment', () => {
   const entry = "Non-AMQP exit reason '{{badmatch,eof},\n  [{ra_log_segment,prepare_cache,3,\n [{line,385}]}]}'";
   expect(doctor([9, 8, 7].map((ago) => logged(entry, ago)).join(''))).toContain('segment file of a quorum queue');
+});
+
+const lost = (operation: string, name: string, cause: string, ago = 10) =>
+  logged(`${channelError()}\n${exception(operation, name, cause)}`, ago, 'error');
+const badAck = (ago: number) => lost('basic.ack', 'precondition_failed', 'unknown delivery tag 1', ago);
+
+test('shows each kind of client error, however old, and whatever follows it', () => {
+  const name = (at: number) => String(at).replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)));
+  const flood = Array.from({ length: 5000 }, (_, at) =>
+    lost('basic.get', 'not_found', `no queue '${name(at)}' in vhost 'shop'`, 100 - at / 100),
+  );
+  const kinds = [...'abcdefghijkl'].map((letter) => lost(`x.${letter}`, 'not_allowed', 'odd', 200));
+  const boot = logged('Server startup complete; 3 plugins started.', 9000, 'info');
+  const tls = logged('TLS server: In state hello received CLIENT ALERT: Fatal - Unknown CA', 300, 'notice');
+  const text = doctor([badAck(3 * 3600), boot, tls, ...kinds, ...flood].join(''));
+  expect(text).toMatch(/once, 3 h ago, user app from 10.0.0.9: operation basic.ack .* unknown delivery tag 1\n/);
+  expect(text).toContain('once, 5 min ago: TLS server');
+  expect([/operation x\./g, /no queue/g].map((kind) => text.match(kind)?.length)).toEqual([12, 1]);
+});
+
+test('an old error, or one that sound clients cause too, is shown without a warning', () => {
+  const text = doctor(badAck(4000) + lost('queue.declare', 'not_found', "no queue 'q' in vhost 'shop'"));
+  expect(text).toMatch(/✓ client errors.*\n.*no queue 'q'.*\n.*delivery tag.*\n {2}No check failed\.$/);
+  expect(doctor(badAck(10))).toMatch(/! client errors.*\n.*\n.*acknowledge each message only once/);
+});
+
+test('a finding comes with the errors of its queue and of the consumers in its virtual host', () => {
+  const refused = (queue: string, ago: number) =>
+    lost('basic.consume', 'access_refused', `access to queue '${queue}' in vhost 'shop' refused for user 'app'`, ago);
+  const about = (vhost: string) =>
+    doctor(refused('events', 30) + refused('other', 20) + badAck(10), [
+      { ...symptom, objects: [{ kind: 'queue', vhost, name: 'events' }] },
+    ]).split('what health reports\n')[1];
+  expect(about('shop')).toMatch(/name the queue:\n +once, 30 s ago.*'events'.*\n.*same virtual host.*\n.*delivery tag/);
+  expect(about('shop')).not.toMatch(/'other'|no known pattern|Fix first/);
+  expect(about('/')).toMatch(/events\n.*no known pattern/);
 });

@@ -50,7 +50,9 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     expect({ code, bad }).toEqual({ code: 0, bad: [] });
     // The log may still show what an earlier file has done.
     expect(
-      items.map(({ name }) => name).filter((name) => !['disconnects', 'warnings', 'rare warnings'].includes(name)),
+      items
+        .map(({ name }) => name)
+        .filter((name) => !['disconnects', 'warnings', 'rare warnings', 'client errors'].includes(name)),
     ).toEqual([
       ...['SSH', 'root', 'package', 'cookie', 'disk', 'service', 'epmd', 'clock', 'log'],
       ...[first.node, 'cookie', 'name', 'port', 'HTTP', 'user', 'proxy', 'alarms', 'vhosts', 'memory-limit', 'clients'],

@@ -1,3 +1,4 @@
+import { crashReasons } from './crash-reasons.ts';
 import { withoutClientEntries } from './log-entries.ts';
 
 /**
@@ -6,9 +7,33 @@ import { withoutClientEntries } from './log-entries.ts';
  */
 export function reasonInLog(log: string): string | undefined {
   return latestAttempts(log)
-    .map(firstReason)
+    .map((text) => refusedImport(text) ?? firstReason(text))
     .find((reason) => reason !== undefined);
 }
+
+/**
+ * Explains a boot that the import of definitions has ended. `configured` are the paths of the settings, for a log that
+ * names no file.
+ */
+export function refusedImport(log: string, configured: readonly string[] = []): string | undefined {
+  const boots = crashReasons(log).filter(({ kind }) => kind === 'boot');
+  const latest = boots.filter(({ time }) => time === boots.at(-1)?.time);
+  const [, logged, steps = ''] = lastImport.exec(log) ?? [];
+  const error = latest.find(({ isOfImport }) => isOfImport) ?? (logged === undefined ? undefined : latest[0]);
+  if (error === undefined) return undefined;
+  const inDirectory = /failed_to_import_definitions,[^"]{0,200}"(.+?)"/.exec(log)?.[1];
+  const file = logged ?? inDirectory ?? (configured.join(' and ') || 'FILE');
+  const objects = [...steps.matchAll(/Importing \w+ \d+ ([a-z ]+)/g)].at(-1)?.[1];
+  const refused = `refuses ${objects === undefined ? 'its content' : `one of its ${objects}`} (${error.text})`;
+  const remedy = /\bha-.* not recognised policy/.test(error.text)
+    ? `replace it on every node with the copy from export_definitions --boot-file ${file} --target-version 4.0.0 COPY, with --default-queue-type VHOST=quorum for each migrated virtual host`
+    : 'correct that file on every node';
+  return `it imports ${file === 'FILE' ? 'a file of definitions' : file} at boot (load_definitions), and ${refused}; ${remedy}. On a running node of this version, import_definitions --dry-run explains each object of a file that would be refused`;
+}
+
+/** Nothing but the import lies between the name of the file and the failure. */
+const lastImport =
+  /Applying definitions from file at '(.+)'\n((?:(?!.*Applying definitions)(?=.*(?:[Ii]mport|\[(?:error|warning|debug)\])).*\n){0,50}?).*BOOT FAILED/;
 
 /** Returns the log of the latest boot attempt and, if that has not failed yet, the log since the failure before it. */
 export function latestAttempts(log: string): readonly string[] {
@@ -116,10 +141,6 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
     'its settings deny the deprecated feature $1, which the cluster uses; set deprecated_features.permit.$1 = true in its rabbitmq.conf',
   ],
   [
-    /vhost_limit_exceeded/,
-    'the definitions that it imports at boot exceed max-queues of a virtual host; raise that limit, or remove queues from the file of load_definitions',
-  ],
-  [
     /incompatible_feature_flags|Feature flags: .*unsupported/i,
     'its feature flags are incompatible with the other nodes',
   ],
@@ -127,19 +148,7 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
     /required feature flag not enabled|disabled_required_feature_flag|failed_to_initialize_feature_flags_registry/i,
     disabledFlags,
   ],
-  [
-    /Applying definitions from file at '(.+)'\n(?:(?!.*(?:Applying definitions|Ready to start client)).*\n){0,50}?.*"ha-.*not recognised policy settings/,
-    'it imports $1 at boot (load_definitions), and RabbitMQ 4 refuses the ha-* keys of its policies; replace it on every node with the copy from export_definitions --boot-file $1 --target-version 4.0.0 COPY, with --default-queue-type VHOST=quorum for each migrated virtual host',
-  ],
-  [
-    /Applying definitions from file at '(.+)'\n(?:(?=.*(?:[Ii]mport|\[(?:error|warning|debug)\])).*\n){0,50}?.*BOOT FAILED/,
-    'it imports $1 at boot (load_definitions), and refuses its content; correct that file on every node',
-  ],
   [/local definition file '(.+?)' does not exist/, 'it imports $1 at boot (load_definitions), and cannot read it'],
-  [
-    /Error during startup:[\s\S]{0,2000}not recognised policy settings/,
-    'it refuses a policy in the definitions that it imports at boot; correct the file of load_definitions on every node',
-  ],
   [/missing_dependencies/, 'a plugin needs another plugin or an Erlang application that is missing'],
   [
     /(?:Ranch listener .*\{port,(?=.*eaddrinuse)|distribution port (?=.*in use by another))(\d+)/,

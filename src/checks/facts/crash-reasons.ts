@@ -1,5 +1,6 @@
 import { visible } from '../../format/visible.ts';
 import { hideInLog } from '../../text/hide-secrets.ts';
+import { importErrorInWords } from './import-error.ts';
 import { isAboutClient, type LogEntry, logEntries, withoutClientEntries } from './log-entries.ts';
 
 export interface CrashReason {
@@ -9,6 +10,8 @@ export interface CrashReason {
   readonly time: string;
   /** One line without secrets, stack traces or the wrappers of supervisors: `wal_checksum_validation_failure`. */
   readonly text: string;
+  /** The boot has failed as an import of definitions does. */
+  readonly isOfImport?: true;
 }
 
 /** Takes the reason out of each Erlang crash report, failed boot and error in a broker's output, oldest first. */
@@ -19,8 +22,10 @@ export function crashReasons(log: string): readonly CrashReason[] {
     .flatMap((line, index): readonly CrashReason[] => {
       const start = startOfReason(line, lines[index - 1]);
       if (start === undefined) return [];
-      const text = shorten(innermost(joinLines(start.rest, line, lines.slice(index + 1, index + 30))));
-      return saysNothing.test(text) ? [] : [{ kind: start.kind, time: line.time, text }];
+      const term = innermost(joinLines(start.rest, line, lines.slice(index + 1, index + 30)));
+      const words = start.kind === 'boot' ? importErrorInWords(term) : undefined;
+      if (words) return [{ kind: start.kind, time: line.time, text: shorten(words), isOfImport: true }];
+      return saysNothing.test(term) ? [] : [{ kind: start.kind, time: line.time, text: shorten(term) }];
     })
     .concat(logEntries(log).flatMap(clientError))
     .toSorted((one, other) => one.time.localeCompare(other.time));

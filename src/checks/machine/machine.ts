@@ -207,7 +207,9 @@ function log(node: string, { log: text, probe, facts, container }: InspectedMach
     // The broker logs this only as a warning.
     const ranOut = /out of file descriptors|\bemfile\b/.test(withoutClientEntries(text));
     return [
-      ranOut ? warning('log', 'the broker has recently run out of file descriptors') : ok('log', 'no error in its last lines'),
+      ranOut
+        ? warning('log', 'the broker has recently run out of file descriptors')
+        : ok('log', 'no error in its last lines'),
     ];
   }
   const problem = `recent errors:\n${hasFailed && boot !== undefined ? boot.excerpt : errors}`;

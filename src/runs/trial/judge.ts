@@ -1,7 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
-import { reasonInLog } from '../../checks/facts/boot-failures.ts';
+import { reasonInLog, refusedImport } from '../../checks/facts/boot-failures.ts';
 import { crashReasons } from '../../checks/facts/crash-reasons.ts';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.ts';
+import { bootSettingsOf } from '../../checks/survey/boot-definitions.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { CliError } from '../../errors.ts';
 import { counted } from '../../format/prose.ts';
@@ -182,6 +183,8 @@ function firstObjects(names: readonly string[]): string {
  * lines.
  */
 function explainBootFailure(console: string, files: readonly ConfigFile[], hide: Hide): string | undefined {
+  const refused = refusedImport(hide(console), bootSettingsOf(placedSettings(files)).paths);
+  if (refused !== undefined) return `The reason: ${refused}.`;
   const lines = brokerLines(console);
   const text = lines.join('\n');
   const faults = [

@@ -4,7 +4,7 @@ import { parseDisconnect } from '../../../src/checks/applications/disconnects.ts
 import { parseRefusal } from '../../../src/checks/applications/refusal.ts';
 import { judgeDisconnects } from '../../../src/doctor/lost-connections.ts';
 import { script } from '../../../src/ssh/script.ts';
-import { channelError, exception, stamp } from './log-lines.ts';
+import { stamp } from './log-lines.ts';
 
 const noon = Date.UTC(2026, 10, 25, 12);
 const peer = '10.0.0.9:40112 -> 10.0.0.1:5672';
@@ -33,11 +33,6 @@ const problems = (lines: readonly string[], seconds = 10) =>
 it.each([
   [heartbeat, /heartbeats, last 8 s ago: from 10.0.0.9$/],
   [abrupt('app'), /without being closed.*: user app from 10.0.0.9$/],
-  [`${channelError()}\n${exception('basic.ack', 'precondition_failed', 'unknown delivery tag 7')}`, /tag.*user app/],
-  [
-    `${channelError()}\n${exception('queue.declare', 'resource_locked', 'cannot obtain exclusive access')}`,
-    /LOCKED.*user app/,
-  ],
   [`closing AMQP connection ${peer} (duration: '1ms'):\nTLS client detected on non-TLS AMQP port.`, /TLS.*10.0.0.9$/],
   [`closing AMQP connection <0.7.0> (${peer}):\n{bad_header,<<22,3,1,1,85,1,0,1>>}`, /TLS to a port.*10.0.0.9$/],
   [withPeer('Bad Record MAC\\n {record_type_mismatch,21}'), /reject the node's.*: from 10.0.0.9$/],

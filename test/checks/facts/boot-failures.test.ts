@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { reasonInLog } from '../../../src/checks/facts/boot-failures.ts';
+import { reasonInLog, refusedImport } from '../../../src/checks/facts/boot-failures.ts';
 import { between, listOf, seeded } from '../../helpers/properties.ts';
 
 it('reads from a log why a broker does not boot', () => {
@@ -65,17 +65,38 @@ it('keeps a reason during the next attempt, and forgets it after a successful bo
   expect(reasonInLog(followedBy('Server startup complete; 3 plugins started.'))).toBeUndefined();
 });
 
+const at = (level: string) => `2030-01-10 10:00:00.000000+00:00 [${level}] <0.1.0> `;
+
+/** These terms are from the logs of 4.0.5. */
+const mirroring = String.raw`{error,<<"<<\"Validation failed\\n\\n[{&lt;&lt;\\\"ha-mode\\\"&gt;&gt;,&lt;&lt;\\\"all\\\"&gt;&gt;}] are not recognised policy settings\\n (//two)\">>">>}`;
+
+it.each([
+  [mirroring, 'policy two in virtual host /: ha-mode are not recognised policy settings'],
+  [
+    String.raw`{error,<<"<<\"Validation failed\\n\\ncomponent shovel not found\\n (//shovel/sh)\">>">>}`,
+    'shovel parameter sh in virtual host /: component shovel not found',
+  ],
+  [`{error,<<"precondition_failed: unknown exchange type 'x-odd'">>}`, "unknown exchange type 'x-odd'"],
+  [String.raw`{error,<<"{no_such_user,<<\"nobody\">>}">>}`, 'no such user "nobody"'],
+  [String.raw`{error,<<"{not_base64,<<\"hunter2!\">>}">>}`, 'the password hash of a user is not in Base64'],
+  ['{error,not_json}', 'the file is not valid JSON'],
+])('puts a refused import into words, and takes the file from the settings: %#', (term, words) => {
+  expect(refusedImport(`BOOT FAILED\n===\nError during startup: ${term}\n`, ['/seed.json'])).toContain(
+    `it imports /seed.json at boot (load_definitions), and refuses its content (${words});`,
+  );
+});
+
 it('names the file of a failed import, and not one that was imported', () => {
   const applying = (file: string) =>
-    `[info] Applying definitions from file at '${file}'\n[info] Importing sequentially 1 policies...\n`;
+    `${at('info')}Applying definitions from file at '${file}'\n${at('info')}Importing sequentially 1 policies...\n`;
   const failing = (error: string, between = '') =>
     reasonInLog(
-      `${applying('/d/1')}${applying('/d/2')}${between}[error] \n[error] BOOT FAILED\n[error] Error during startup: ${error}`,
+      `${applying('/d/1')}${applying('/d/2')}${between}${`\nBOOT FAILED\n===\nError during startup: ${error}`.replace(/^/gm, at('error'))}`,
     );
-  expect(failing('[{<<\\"ha-mode\\">>,<<\\"all\\">>}] are not recognised policy settings')).toMatch(
-    /imports \/d\/2 .*ha-\*/,
+  expect(failing(mirroring)).toMatch(
+    /imports \/d\/2 .*\(policy two in virtual host \/: ha-mode are not .*--boot-file \/d\/2 /,
   );
-  expect(failing('no_such_user')).toMatch(/imports \/d\/2 .*refuses its content/);
+  expect(failing('{error,odd}')).toMatch(/imports \/d\/2 .*refuses one of its policies \(odd\); correct that file/);
   expect(failing('eaddrinuse', '[info] Ready to start client connection listeners\n')).toMatch(/^a port/);
 });
 

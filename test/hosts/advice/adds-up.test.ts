@@ -65,8 +65,8 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
     expect(await awaitText(report, 'no limit of the queue explains it')).toMatch(/5 minutes: rejecting \([^)]*\)$/m);
   });
 
-  test('doctor says that it found no cause', async () => {
-    const text = await awaitText(['doctor', '--api-only'], 'doctor found no cause');
+  test('doctor says that it found no known pattern', async () => {
+    const text = await awaitText(['doctor', '--api-only'], 'doctor found no known pattern');
     expect(text).not.toContain('No check failed');
   });
 

@@ -16,7 +16,7 @@ select_lines() {
     /\[error\]/ && $2 != time && left < 1 { left = 1 }
     /(Channel error on|Error on AMQP) connection/ && left < 2 { left = 2 }
     /BOOT FAILED|exception (exit|error|throw):|  reason:|Reason for termination/ { left = 20 }
-    left-- > 0 || /Server startup complete|synced tables|Logging: |Applying definitions from|Ready to start client/ { wanted[NR] = earlier }
+    left-- > 0 || /Server startup complete|synced tables|Logging: |Applying definitions from|> Importing [a-z]+ [0-9]|Ready to start client/ { wanted[NR] = earlier }
     /  (offender|ancestors):/ { left = 0 }
     { time = $2 }
     END {
