@@ -5,7 +5,7 @@ import { text, vhost } from '../cli/flags/input.ts';
 import { visibleVhosts } from '../cluster/visibility.ts';
 import { DataError } from '../errors.ts';
 import type { Result } from '../format/result.ts';
-import { currentConsumers } from '../lists/unseen-consumers.ts';
+import { currentConsumers, mayReachNode } from '../lists/unseen-consumers.ts';
 import type { description } from '../output/answers/queues.ts';
 import { asReport, reportResult } from '../output/report.ts';
 import { commandToType } from '../text/advice.ts';
@@ -30,7 +30,8 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
     const { cluster, settings, args, flags, outputFormat, colour, reportGap } = this.context;
     const countConsumers = async (queue: Queue) => (await currentConsumers(this.context, [queue]))?.[0];
     const { describeQueue } = await import('../describe/queue.ts');
-    const queue = await describeQueue({ cluster, settings, reportGap, countConsumers }, flags.vhost, args.queue);
+    const context = { cluster, settings, reportGap, countConsumers, mayReachNode: mayReachNode(settings) };
+    const queue = await describeQueue(context, flags.vhost, args.queue);
     if (queue === undefined) {
       if (!(await visibleVhosts(cluster.api)).includes(flags.vhost)) throw noSuchVhost(flags.vhost)();
       const list = commandToType('list_queues', [], { vhost: flags.vhost });

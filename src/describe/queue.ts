@@ -3,6 +3,7 @@ import { getFullOverview, getOverview, type Overview, statisticsModeOf } from '.
 import { getQueueCounts, type Queue, withCurrentPlacement } from '../api/queues.ts';
 import { expectList, expectObject, messageRate, rateOf } from '../api/shapes.ts';
 import type { Binding } from '../api/topology.ts';
+import { withChannelErrors } from '../checks/applications/client-errors.ts';
 import { queueWithoutStatistics, statisticsOff, whyNoRates } from '../checks/facts/missing-data.ts';
 import { isOutOfService, type ScannedQueue } from '../checks/facts/queue-scan.ts';
 import { type AnsweringNode, withApi } from '../checks/facts/snapshot.ts';
@@ -10,11 +11,9 @@ import { checkQueue } from '../checks/queue-health/queues.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireVisibility } from '../cluster/visibility.ts';
 import type { Settings } from '../config/settings.ts';
-import { withChannelErrors } from '../doctor/client-errors.ts';
 import { asUnknown, CheckFailed, NotFound, type ReportGap } from '../errors.ts';
 import { configuredOptions } from '../health/run-health.ts';
 import { skippedChecks } from '../health/take-health.ts';
-import { mayReachNode } from '../lists/unseen-consumers.ts';
 import { typeOfQueue } from '../queues/quorum/convert.ts';
 import { getDefinition } from '../queues/rules/delivery-limit.ts';
 import { readVhostPolicies } from '../queues/rules/policy.ts';
@@ -33,13 +32,14 @@ interface DescribeContext {
   readonly cluster: Cluster;
   readonly settings: Settings;
   readonly reportGap: ReportGap;
+  readonly mayReachNode: boolean;
   /** Asks the queue itself. Undefined if no node can be asked. */
   countConsumers(queue: Queue): Promise<number | undefined>;
 }
 
 /** Reads all about one queue. Undefined if it does not exist. Throws the API errors of its lookup. */
 export async function describeQueue(context: DescribeContext, vhost: string, name: string) {
-  const { cluster, settings: options } = context;
+  const { cluster } = context;
   const record = await getDefinition(cluster.api, vhost, name).catch(async (error: unknown) => {
     if (!(error instanceof NotFound)) throw error;
     await requireVisibility(cluster.api, vhost);
@@ -74,7 +74,7 @@ export async function describeQueue(context: DescribeContext, vhost: string, nam
   const [deadLetters, consumers, health] = await Promise.all([
     explained && gaps.read('dead letters', () => followDeadLetters(api, queue, explained.settings, policies.policies)),
     hasStatistics ? describeConsumers(api, queue, gaps) : undefined,
-    members && gaps.read('health', () => askHealth(cluster, options, overview, members, scanned)),
+    members && gaps.read('health', () => askHealth(context, overview, members, scanned)),
   ]);
   const count = (key: string) => (isOutOfService(queue) ? null : numberOf(queue[key]));
   const withheld = countColumns.some((key) => count(key) === null) ? undefined : statesOf(queue, sampled.statistics);
@@ -225,8 +225,7 @@ function replicasOf({ type, members, online, slave_nodes: mirrors, synchronised_
 
 /** Runs the checks that `health` has for each queue, with the thresholds of the config file. */
 async function askHealth(
-  cluster: Cluster,
-  settings: Settings,
+  { cluster, settings, mayReachNode }: DescribeContext,
   overview: Overview | undefined,
   view: AnsweringNode['view'],
   scanned: ScannedQueue,
@@ -238,7 +237,7 @@ async function askHealth(
   const snapshot = { cluster, limits: options.limits, nodes: [member], apiOnly: true, hasNotes: true };
   const { found, notes = [], notChecked } = await checkQueue(member, snapshot, scanned);
   const isWanted = ({ check }: { readonly check: string }) => !skippedChecks(options).includes(check);
-  const logging = mayReachNode(settings) ? view.flatMap(({ name, running }) => (name && running ? name : [])) : [];
+  const logging = mayReachNode ? view.flatMap(({ name, running }) => (name && running ? name : [])) : [];
   const findings = await withChannelErrors([...found, ...notes].filter(isWanted), () => cluster.named(logging));
   return {
     findings: findings.map(({ check, level, problem, advice }) => ({

@@ -1,3 +1,5 @@
+import { errorsOfQueues, judgeClientErrors } from '../checks/applications/client-errors.ts';
+import { howOften, type LogGroup, readLogGroups } from '../checks/applications/log-groups.ts';
 import { listLogFiles } from '../checks/applications/read-refusals.ts';
 import { type DoctorItem, type ExaminedNode, firstFailure, ok, warning } from '../checks/doctor-item.ts';
 import { askEach, withoutResult } from '../checks/facts/node-queries.ts';
@@ -6,8 +8,6 @@ import type { Node } from '../cluster/cluster.ts';
 import { asUnknown } from '../errors.ts';
 import { visible } from '../format/visible.ts';
 import { commandToType, lines } from '../text/advice.ts';
-import { errorsOfQueues, judgeClientErrors } from './client-errors.ts';
-import { howOften, type LogGroup, readLogGroups } from './log-groups.ts';
 
 export interface HeardLog {
   /** Undefined if the log was not read. */

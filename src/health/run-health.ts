@@ -1,5 +1,6 @@
 import type { Queue } from '../api/queues.ts';
 import { systemClock } from '../async/clock.ts';
+import { withChannelErrors } from '../checks/applications/client-errors.ts';
 import { checkNames, type Level, type Thresholds } from '../checks/finding.ts';
 import { findPolicyTies } from '../checks/topology/policy-ties.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -11,7 +12,6 @@ import {
 } from '../config/health-thresholds.ts';
 import { targetHint } from '../config/node-settings.ts';
 import type { Settings } from '../config/settings.ts';
-import { withChannelErrors } from '../doctor/client-errors.ts';
 import { ConfigError, UsageError } from '../errors.ts';
 import type { StreamColours } from '../format/colours.ts';
 import { folded } from '../format/prose.ts';

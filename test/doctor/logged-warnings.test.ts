@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { groupWarnings } from '../../src/checks/applications/log-groups.ts';
 import { failure } from '../../src/checks/doctor-item.ts';
 import { isAboutClient, logEntries } from '../../src/checks/facts/log-entries.ts';
-import { groupWarnings } from '../../src/doctor/log-groups.ts';
 import { type Symptom, withWarnings } from '../../src/doctor/logged-warnings.ts';
 import { treeText } from '../../src/doctor/run-doctor.ts';
 import { script } from '../../src/ssh/script.ts';
@@ -20,7 +20,11 @@ const logged = (text: string, ago = 10, level = 'warning') => {
 const filter = (file: string, name: string, input: string) =>
   execFileSync('sh', ['-c', script(file) + name], { input, encoding: 'utf8' });
 const groupsIn = (log: string) =>
-  groupWarnings(filter('doctor/scripts/select-warnings.sh', 'select_warnings', log).split('\n'), '+0000', now);
+  groupWarnings(
+    filter('checks/applications/scripts/select-warnings.sh', 'select_warnings', log).split('\n'),
+    '+0000',
+    now,
+  );
 const summary = (log: string) => groupsIn(log).map(({ count, text }) => `${count} ${text}`);
 
 function doctor(log: string, symptoms: readonly Symptom[] = []) {

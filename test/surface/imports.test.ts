@@ -124,7 +124,14 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'format/condition.ts',
     'text/nearest.ts',
   ],
-  checks: [...belowChecks, 'format/visible.ts', 'async/clock.ts', 'async/items.ts', 'system/file-error.ts'],
+  checks: [
+    ...belowChecks,
+    'format/prose.ts',
+    'format/visible.ts',
+    'async/clock.ts',
+    'async/items.ts',
+    'system/file-error.ts',
+  ],
   diagnosis: ['checks/', ...belowChecks],
   support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'system/file-error.ts'],
   describe: [

@@ -56,7 +56,7 @@ export async function surveyBootDefinitions(nodes: readonly BootingNode[]): Prom
 }
 
 /** Takes the settings of a node's next boot. */
-export function bootSettingsOf(settings: readonly Setting[]): BootSettings {
+export function bootSettingsOf(settings: readonly Pick<Setting, 'name' | 'value'>[]): BootSettings {
   const read = (...names: readonly string[]) =>
     settings.findLast(({ name }) => names.includes(name))?.value.replace(/^(?:<<)?"(.*)"(?:\/utf8)?(?:>>)?$/, '$1');
   const backend = read('definitions.import_backend', 'rabbit.definitions.import_backend') ?? '';

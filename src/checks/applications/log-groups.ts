@@ -1,14 +1,14 @@
 // Groups the warnings and errors of a broker's log by their wording, whether or not rabbitctl knows them.
 
-import { clientOf, parseEntry } from '../checks/applications/client-entry.ts';
-import { type LoggingNode, readSelected } from '../checks/applications/read-refusals.ts';
-import { withoutNames } from '../checks/applications/refusal.ts';
-import { crashReasons } from '../checks/facts/crash-reasons.ts';
-import { isAboutClient, isOfClient, logEntries, timeOfEntry } from '../checks/facts/log-entries.ts';
-import { formatNumber } from '../checks/finding.ts';
-import { shorten } from '../format/prose.ts';
-import { script } from '../ssh/script.ts';
-import { hideInLog } from '../text/hide-secrets.ts';
+import { shorten } from '../../format/prose.ts';
+import { script } from '../../ssh/script.ts';
+import { hideInLog } from '../../text/hide-secrets.ts';
+import { crashReasons } from '../facts/crash-reasons.ts';
+import { isAboutClient, isOfClient, logEntries, timeOfEntry } from '../facts/log-entries.ts';
+import { formatNumber } from '../finding.ts';
+import { clientOf, parseEntry } from './client-entry.ts';
+import { type LoggingNode, readSelected } from './read-refusals.ts';
+import { withoutNames } from './refusal.ts';
 
 export interface LogGroup {
   readonly level: string;
@@ -30,8 +30,8 @@ export interface LogGroup {
 /** Reads the groups of a node's log, the latest first. Throws like `readClientLog`. */
 export async function readLogGroups(node: LoggingNode, logFiles: readonly string[], now: number) {
   const { lines, zone, ahead } = await readSelected(node, logFiles, now, {
-    onNode: script('doctor/scripts/logged-warnings.sh'),
-    filter: `${script('doctor/scripts/select-warnings.sh')}select_warnings`,
+    onNode: script('checks/applications/scripts/logged-warnings.sh'),
+    filter: `${script('checks/applications/scripts/select-warnings.sh')}select_warnings`,
   });
   return groupWarnings(lines, zone, now, ahead);
 }

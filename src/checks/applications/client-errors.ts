@@ -1,15 +1,15 @@
 // Shows the errors of clients in a log, however rare or old: a client that never tries again logs only once.
 
-import { listLogFiles } from '../checks/applications/read-refusals.ts';
-import { type DoctorItem, ok, warning } from '../checks/doctor-item.ts';
-import { askEach } from '../checks/facts/node-queries.ts';
-import { type Finding, joinNames, type Subject } from '../checks/finding.ts';
-import type { Node } from '../cluster/cluster.ts';
-import { asUnknown } from '../errors.ts';
-import { visible } from '../format/visible.ts';
-import { commandToType, lines } from '../text/advice.ts';
-import { andMore } from '../text/first-few.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { asUnknown } from '../../errors.ts';
+import { visible } from '../../format/visible.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { andMore } from '../../text/first-few.ts';
+import { type DoctorItem, ok, warning } from '../doctor-item.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { type Finding, joinNames, type Subject } from '../finding.ts';
 import { howOften, type LogGroup, readLogGroups } from './log-groups.ts';
+import { listLogFiles } from './read-refusals.ts';
 
 /** Lists each kind once. It warns only of the last hour, and not of what also happens to sound clients. */
 export function judgeClientErrors(node: string, errors: readonly LogGroup[], now: number): readonly DoctorItem[] {
