@@ -2,6 +2,7 @@ import { collectItems, type Items, mapBatches } from '../async/items.ts';
 import { NotOverHttp } from '../errors.ts';
 import { objectKey } from '../text/object-key.ts';
 import { type ManagementApi, path, type RequestOptions } from './management-api.ts';
+import type { Queue } from './queues.ts';
 import { isFound } from './refusals.ts';
 import { columnList, expectList, streamItems } from './shapes.ts';
 
@@ -149,6 +150,15 @@ export interface Consumer {
   readonly consumer_timeout?: number | string;
   readonly arguments?: Readonly<Record<string, unknown>>;
   readonly [column: string]: unknown;
+}
+
+/** Whether a consumer in the `consumer_details` of a queue may get messages. */
+export function isActiveConsumer(consumer: Consumer, queue: Queue): boolean {
+  // A consumer that has handed over can keep its status (4.0.5), so the queue must name it too.
+  if (consumer.activity_status === 'single_active' && queue.type === 'quorum')
+    return queue.single_active_consumer_tag === consumer.consumer_tag;
+  // 3.13 calls every consumer of a stream inactive, but gives the right status.
+  return consumer.active !== false || consumer.activity_status === 'up';
 }
 
 /**

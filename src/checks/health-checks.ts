@@ -52,12 +52,15 @@ export const healthChecks = {
     'warning',
     'A queue, a replica or a member of a Raft group is declared and does not run, or runs and is not declared; this check needs the node tool.',
   ],
-  'queue-length': ['by threshold', 'A queue or stream has many messages.'],
+  'queue-length': [
+    'by threshold',
+    'A queue has many messages; a stream keeps its messages by design, and does not count.',
+  ],
   unacknowledged: ['by threshold', 'A queue has many unacknowledged messages.'],
   unroutable: ['a note, or by threshold', 'Messages that clients of AMQP 0-9-1 or STOMP publish reach no queue.'],
   dropped: [
     'a note, or by threshold',
-    'A queue loses messages, as to a length limit, a TTL, a purge or rejecting consumers, and no dead letter queue gets them; a loss below about 8 s of its traffic is not seen.',
+    'A queue loses messages, as to a length limit, a TTL, a purge or rejecting consumers, and no dead letter queue gets them; a loss below about 8 s of its traffic is not seen, nor are rejections of less than a fifth without a dead letter exchange.',
   ],
   unconsumed: [
     'a note, or by threshold',
@@ -65,7 +68,7 @@ export const healthChecks = {
   ],
   unaccounted: [
     'warning',
-    'For 30 s, a queue has held messages that are neither ready nor with a consumer, such as dead letters that reach no queue.',
+    'A queue has delivered nothing for a minute although messages wait and a consumer is free, or has held messages for 30 s that are neither ready nor with a consumer, such as dead letters that reach no queue.',
   ],
   full: [
     'warning',

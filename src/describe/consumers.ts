@@ -1,4 +1,4 @@
-import type { Channel, Connection, Consumer } from '../api/connections.ts';
+import { type Channel, type Connection, type Consumer, isActiveConsumer } from '../api/connections.ts';
 import { type ManagementApi, path } from '../api/management-api.ts';
 import type { Queue } from '../api/queues.ts';
 import { filterObjects, streamItems } from '../api/shapes.ts';
@@ -42,8 +42,7 @@ export async function describeConsumers(api: ManagementApi, queue: Queue, gaps: 
       user: place.user ?? null,
       peer_host: place.peer_host ?? null,
       channel: place.name ?? null,
-      // 3.13 calls every consumer of a stream inactive, but gives the right status.
-      active: consumer.active !== false || consumer.activity_status === 'up',
+      active: isActiveConsumer(consumer, queue),
       ack_required: consumer.ack_required !== false,
       prefetch_count: numberOf(consumer.prefetch_count),
       unacknowledged: isShared && held !== null ? Math.min(held, most) : held,

@@ -4,10 +4,10 @@ import { counted, displayWidth, textWidth } from '../format/prose.ts';
 import { drawTable } from '../format/terminal-table.ts';
 import { shownName, visible } from '../format/visible.ts';
 import { intendedArgument } from '../queues/rules/arguments.ts';
+import type { DeadLetters } from '../queues/rules/dead-letters.ts';
 import { commandStartIn, commandToType } from '../text/advice.ts';
 import { joinFirst } from '../text/first-few.ts';
 import { formatBytes, formatRate } from '../watch/format-numbers.ts';
-import type { DeadLetters } from './dead-letters.ts';
 import { gapLines } from './gaps.ts';
 import { valueText } from './message-text.ts';
 import type { QueueDescription } from './queue.ts';
@@ -105,7 +105,10 @@ const bindingLines = (bindings: Part<'bindings'>): readonly string[] =>
     return `from ${shownName(source)} with key ${shownName(key)}${headers}`;
   });
 
-function deadLetterText({ exchange, routing_key: key, outcome, queues }: DeadLetters, paint: Paint): string {
+function deadLetterText(
+  { exchange, routing_key: key, outcome, queues }: Omit<DeadLetters, 'unrouted'>,
+  paint: Paint,
+): string {
   if (exchange === null) return 'are dropped, because the queue has no dead letter exchange';
   const route = `go to ${exchange === '' ? 'the default exchange' : `exchange ${shownName(exchange)}`}${key === null ? '' : ` with key ${shownName(key)}`}`;
   const names = `${queues.length === 1 ? 'queue' : 'queues'} ${joinFirst(queues.map(shownName), 5)}`;

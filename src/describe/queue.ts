@@ -8,6 +8,7 @@ import { queueWithoutStatistics, statisticsOff, whyNoRates } from '../checks/fac
 import { isOutOfService, type ScannedQueue } from '../checks/facts/queue-scan.ts';
 import { type AnsweringNode, withApi } from '../checks/facts/snapshot.ts';
 import { checkQueue } from '../checks/queue-health/queues.ts';
+import { stuckChecks } from '../checks/queue-health/stuck-texts.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireVisibility } from '../cluster/visibility.ts';
 import type { Settings } from '../config/settings.ts';
@@ -15,15 +16,16 @@ import { asUnknown, CheckFailed, NotFound, type ReportGap } from '../errors.ts';
 import { configuredOptions } from '../health/run-health.ts';
 import { skippedChecks } from '../health/take-health.ts';
 import { typeOfQueue } from '../queues/quorum/convert.ts';
+import { followDeadLetters } from '../queues/rules/dead-letters.ts';
 import { getDefinition } from '../queues/rules/delivery-limit.ts';
 import { readVhostPolicies } from '../queues/rules/policy.ts';
 import { countColumns, statesOf } from '../queues/withheld-messages.ts';
 import { hasFeature } from '../versions/capabilities.ts';
 import { fetchMembers, numberOf } from '../watch/requests.ts';
 import { describeConsumers } from './consumers.ts';
-import { followDeadLetters } from './dead-letters.ts';
 import { Gaps } from './gaps.ts';
-import { explainSettings } from './queue-settings.ts';
+import { explainSettings, type Setting } from './queue-settings.ts';
+import { findSlowConsumers } from './slow-consumers.ts';
 
 /** The JSON of `describe-queue`. Null means unknown, and `unknown` has the reasons. */
 export type QueueDescription = NonNullable<Awaited<ReturnType<typeof describeQueue>>>;
@@ -72,7 +74,7 @@ export async function describeQueue(context: DescribeContext, vhost: string, nam
   const scanned = { queue, hasStatistics };
   const explained = policies && explainSettings(queue, policies, version, gaps);
   const [deadLetters, consumers, health] = await Promise.all([
-    explained && gaps.read('dead letters', () => followDeadLetters(api, queue, explained.settings, policies.policies)),
+    explained && gaps.read('dead letters', () => describeDeadLetters(api, queue, explained.settings)),
     hasStatistics ? describeConsumers(api, queue, gaps) : undefined,
     members && gaps.read('health', () => askHealth(context, overview, members, scanned)),
   ]);
@@ -109,6 +111,15 @@ export async function describeQueue(context: DescribeContext, vhost: string, nam
     health: health ?? null,
     unknown: gaps.all,
   };
+}
+
+/** The settings are more current than the policy in the statistics. */
+async function describeDeadLetters(api: ManagementApi, queue: Queue, settings: readonly Setting[]) {
+  const [exchange, routingKey] = ['dead-letter-exchange', 'dead-letter-routing-key'].map(
+    (key) => settings.find((one) => one.key === key)?.value as string | undefined,
+  );
+  const { unrouted: _, ...route } = await followDeadLetters(api, queue, { exchange, routingKey });
+  return route;
 }
 
 interface Statistics {
@@ -236,16 +247,20 @@ async function askHealth(
   const options = configuredOptions(settings);
   const snapshot = { cluster, limits: options.limits, nodes: [member], apiOnly: true, hasNotes: true };
   const { found, notes = [], notChecked } = await checkQueue(member, snapshot, scanned);
+  const isStuck = [...found, ...notes].some(({ check }) => stuckChecks.some((one) => one === check));
+  const slow = await findSlowConsumers(cluster.api, scanned.hasStatistics && !isStuck ? [scanned.queue] : []);
   const isWanted = ({ check }: { readonly check: string }) => !skippedChecks(options).includes(check);
   const logging = mayReachNode ? view.flatMap(({ name, running }) => (name && running ? name : [])) : [];
   const findings = await withChannelErrors([...found, ...notes].filter(isWanted), () => cluster.named(logging));
   return {
-    findings: findings.map(({ check, level, problem, advice }) => ({
+    findings: [...findings, ...slow.found.filter(isWanted)].map(({ check, level, problem, advice }) => ({
       check,
       level: level === 'ok' ? 'note' : level,
       message: problem,
       advice,
     })),
-    not_checked: notChecked.filter(isWanted).map(({ check, reason }) => ({ check, reason })),
+    not_checked: [...notChecked, ...slow.gap.notChecked]
+      .filter(isWanted)
+      .map(({ check, reason }) => ({ check, reason })),
   };
 }

@@ -32,7 +32,9 @@ import { checkMembership } from '../checks/nodes/membership.ts';
 import { checkChurn, checkResources } from '../checks/nodes/resources.ts';
 import { checkVersions } from '../checks/nodes/versions.ts';
 import { checkVhostsOfCluster, withVhostsFirst } from '../checks/nodes/vhosts.ts';
-import { checkNamedQueues, checkQueues, flowChecks, type NamedQueues } from '../checks/queue-health/queues.ts';
+import { balanceChecks } from '../checks/queue-health/balance.ts';
+import { checkNamedQueues, type NamedQueues } from '../checks/queue-health/named-queues.ts';
+import { checkQueues } from '../checks/queue-health/queues.ts';
 import { checkMetadataStore, checkQuorumOfNodes } from '../checks/queue-health/quorum.ts';
 import { checkUnroutable } from '../checks/topology/unroutable.ts';
 import type { Cluster, Node } from '../cluster/cluster.ts';
@@ -60,7 +62,7 @@ const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => 
   [['memory-limit'], checkMemoryLimits],
   [['listeners'], (snapshot) => checkListeners(askedDirectly(snapshot))],
   [['vhosts'], checkVhostsOfCluster],
-  [['leaders', 'mirrors', 'leases', 'queue-length', 'unacknowledged', ...flowChecks], checkQueues],
+  [['leaders', 'mirrors', 'leases', 'queue-length', 'unacknowledged', ...balanceChecks], checkQueues],
   [['unroutable'], checkUnroutable],
   [['shovels'], (snapshot) => checkShovels({ ...snapshot, sleep: systemClock.sleep })],
   [['federation'], (snapshot) => checkFederation({ ...snapshot, sleep: systemClock.sleep })],
@@ -202,7 +204,7 @@ export function skippedChecks({ skip, limits, queues, diagnoses }: HealthOptions
   return [
     ...off,
     // A monitoring system gets no notes, and notes alone are not worth a list of all queues.
-    ...onlyNotes.filter((check) => !diagnoses || (flowChecks.some((one) => one === check) && !listsQueues)),
+    ...onlyNotes.filter((check) => !diagnoses || (balanceChecks.some((one) => one === check) && !listsQueues)),
     ...(listsQueues ? [] : ['unaccounted', 'full']),
     // It shares the login of that check, and must not cause one by itself.
     ...(off.includes('clock') ? ['memory-limit'] : []),

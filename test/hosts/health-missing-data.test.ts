@@ -59,7 +59,7 @@ withLab('trixie', 'nothing passes without data', (lab) => {
     expect(withTool.findings).toContainEqual(
       expect.objectContaining({
         check: 'queue-length',
-        names: ['classic in shop', 'quorum in shop', 'stream in shop'],
+        names: ['classic in shop', 'quorum in shop'],
       }),
     );
     expect(withTool.passed).toEqual(including('listeners', 'partitions', 'leaders'));
@@ -81,7 +81,7 @@ withLab('trixie', 'nothing passes without data', (lab) => {
     ]);
     const overHttp = await health('--api-only');
     expect(checksOf(overHttp.findings)).toContain('queue-length');
-    expect(checksOf(overHttp.notChecked)).toEqual(including('partitions', 'memory', 'disk', 'queue-length'));
+    expect(checksOf(overHttp.notChecked)).toEqual(including('partitions', 'memory', 'disk'));
     expect((await operator.run('health', '--nagios', '--api-only')).stdout).toMatch(
       /not checked: .*memory.*statistics are off/,
     );

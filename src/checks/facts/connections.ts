@@ -4,7 +4,7 @@ import { asRecord, expectList } from '../../api/shapes.ts';
 import { clientText, groupClients } from '../../status/clients.ts';
 import type { AnsweringNode, Snapshot } from './snapshot.ts';
 
-const columns = ['name', 'user', 'state', 'channels', 'channel_max', 'client_properties.connection_name'];
+const columns = ['name', 'user', 'state', 'channels', 'channel_max', 'send_pend', 'client_properties.connection_name'];
 export const manyChannels = 10;
 const pageSize = 50;
 const lists = new WeakMap<Snapshot, Promise<readonly Connection[]>>();

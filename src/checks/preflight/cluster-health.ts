@@ -14,8 +14,8 @@ import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../node
 import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../nodes/membership.ts';
 import { alarmFinding, clusterAlarms } from '../nodes/resources.ts';
 import { checkVhosts } from '../nodes/vhosts.ts';
+import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queue-health/leaders.ts';
 import { addMirrorsAdvice, mirrorCritical, syncCommands, syncsAutomatically } from '../queue-health/mirrors.ts';
-import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queue-health/queues.ts';
 import {
   type CriticalQueue,
   checkMetadataStore,

@@ -9,7 +9,7 @@ import { deadLetterRoute, limitOf } from '../../queues/rules/policy.ts';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.ts';
 import { objectKey } from '../../text/object-key.ts';
 import { flowCounters, sampleQuery, samplesOf } from '../facts/flows.ts';
-import { keepsDropping } from '../queue-health/queue-flow.ts';
+import { keepsDropping } from '../queue-health/dropped-messages.ts';
 
 /**
  * Returns those of `sources` that are dead-lettering now, and whose dead letters depend on one of the `disturbed` queues.

@@ -1,21 +1,14 @@
 // Each unacknowledged message of a queue is on a channel. This finds queues that count more than the channels have.
 
-import { type Channel, type Consumer, channelItems } from '../../api/connections.ts';
-import { type ManagementApi, path } from '../../api/management-api.ts';
+import type { Consumer } from '../../api/connections.ts';
 import type { Queue } from '../../api/queues.ts';
-import { expectObject, filterObjects, rateOf } from '../../api/shapes.ts';
-import { collectItems } from '../../async/items.ts';
-import { NotFound } from '../../errors.ts';
+import { filterObjects, rateOf } from '../../api/shapes.ts';
 import { commandToType, lines } from '../../text/advice.ts';
-import { readStatisticsInterval, samplesOf, totalOf } from '../facts/flows.ts';
-import { askEach } from '../facts/node-queries.ts';
-import { formatNumber, joinTexts, notChecked, type Outcome, outcome, queueName, queueSubjects } from '../finding.ts';
+import { samplesOf, totalOf } from '../facts/flows.ts';
+import { formatNumber, joinTexts, type Outcome, outcome, queueName, queueSubjects } from '../finding.ts';
+import { examineSuspects, type SharedReads } from './suspects.ts';
 
-/** Each of these takes a request. */
-const mostMeasured = 10;
-const channelColumns = 'name vhost consumer_count messages_unacknowledged acks_uncommitted message_stats.get'.split(
-  ' ',
-);
+const limit = { most: 10, which: 'the 10 queues that hold most', checksOf: () => ['unaccounted' as const] };
 
 const unacknowledged = (counts: unknown): number => totalOf(counts, 'messages_unacknowledged', 'acks_uncommitted');
 const sum = (all: readonly unknown[]): number => all.reduce<number>((total, one) => total + unacknowledged(one), 0);
@@ -25,22 +18,17 @@ const inTransit = ({ message_stats: stats }: Queue): number =>
   5 * Math.max(rateOf(stats, 'deliver_get') ?? 0, rateOf(stats, 'ack') ?? 0);
 
 /** `holding` has all queues with unacknowledged messages. */
-export async function judgeOwnerless(api: ManagementApi, holding: readonly Queue[]): Promise<Outcome> {
+export async function judgeOwnerless(reads: SharedReads, holding: readonly Queue[]): Promise<Outcome> {
   const suspects = holding
     .filter((queue) => queue.type === 'quorum' && unacknowledged(queue) > inTransit(queue))
     .toSorted((a, b) => unacknowledged(b) - unacknowledged(a));
-  let interval: Promise<number> | undefined;
-  let channels: Promise<readonly Channel[]> | undefined;
-  const { found, unchecked } = await askEach(suspects.slice(0, mostMeasured), async (queue) => {
-    const { vhost = '/', name = '' } = queue;
-    interval ??= readStatisticsInterval(api);
-    const query = { lengths_age: Math.ceil((await interval) / 5000) * 20, lengths_incr: 5 };
-    const recent: Queue = expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
+  const { found, gap } = await examineSuspects(suspects.slice(0, limit.most), limit, async (queue) => {
+    const { vhost = '/' } = queue;
+    const recent = await reads.lasting(queue, 20);
     const amounts = samplesOf(recent, 'messages_unacknowledged').map(({ sample }) => sample);
     const least = Math.min(unacknowledged(recent), ...amounts);
     if (amounts.length < 2 || least <= inTransit(queue)) return [];
-    channels ??= collectItems(channelItems(api, channelColumns));
-    const near = (await channels).filter((channel) => channel.vhost === vhost);
+    const near = (await reads.channels()).filter((channel) => channel.vhost === vhost);
     const consumers = filterObjects<Consumer>([recent.consumer_details].flat());
     const names = new Set(consumers.map(({ channel_details: channel }) => channel?.name));
     const own = near.filter((one) => names.has(one.name) && one.messages_unacknowledged !== undefined);
@@ -54,8 +42,6 @@ export async function judgeOwnerless(api: ManagementApi, holding: readonly Queue
     const count = Math.min(least - sum(own) - sum(others), inVhost);
     return count > inTransit(queue) ? [{ queue, count, consumers }] : [];
   });
-  const failed = unchecked.find(({ error }) => !(error instanceof NotFound));
-  const gap = failed === undefined ? outcome([]) : notChecked(['unaccounted'], failed.error.message);
   const [worst] = found;
   if (worst === undefined) return gap;
   const [fitting, ...alike] = worst.consumers.filter(({ prefetch_count: prefetch }) => prefetch === worst.count);

@@ -1,4 +1,4 @@
-import type { Connection } from '../../api/connections.ts';
+import type { Channel, Connection, Consumer } from '../../api/connections.ts';
 import type { Queue } from '../../api/queues.ts';
 import { asRecord } from '../../api/shapes.ts';
 import { deadLetterRoute } from '../../queues/rules/policy.ts';
@@ -10,27 +10,35 @@ import {
   joinNames,
   noteOrFinding,
   type Outcome,
+  outcome,
   queueName,
   queueSubjects,
   type Thresholds,
 } from '../finding.ts';
-import { keepAdvice } from './queue-flow.ts';
+import { keepAdvice } from './dead-letter-advice.ts';
 
 export const stuckChecks = ['stalled', 'requeued', 'hoarded'] as const;
 export type StuckCheck = (typeof stuckChecks)[number];
 
+export interface Worker {
+  readonly consumer: Consumer;
+  readonly channel: Channel | undefined;
+  readonly connection: Connection;
+}
+
 export interface Stuck {
-  readonly check: StuckCheck;
+  /** `unaccounted`: the queue does not serve consumers that are free, which nobody can intend. */
+  readonly check: StuckCheck | 'unaccounted';
   /** The queue as the list has it, and with all its fields. */
   readonly queue: Queue;
   readonly recent: Queue;
-  /** The consumers at fault. */
-  readonly culprits: readonly { readonly connection: Connection; readonly prefetch: number | undefined }[];
+  /** The consumers at fault, or those that get nothing. */
+  readonly culprits: readonly Worker[];
 }
 
 /** Returns one note or finding for each check that has found queues. The longest queue must come first. */
 export const stuckOutcomes = (all: readonly Stuck[], limits: Thresholds): readonly Outcome[] =>
-  stuckChecks.flatMap((check) => {
+  (['unaccounted', ...stuckChecks] as const).flatMap((check) => {
     const found = all.filter((one) => one.check === check);
     const [worst] = found;
     if (worst === undefined) return [];
@@ -38,24 +46,37 @@ export const stuckOutcomes = (all: readonly Stuck[], limits: Thresholds): readon
     const shown = found.map(({ queue: { vhost, name, messages = 0, messages_unacknowledged: held = 0 } }) => {
       return `${queueName(vhost, name)} (${formatNumber(held)} held, ${formatNumber(messages - held)} waiting)`;
     });
-    return noteOrFinding(limits, {
-      check,
+    const said = {
       value: worst.queue.messages ?? 0,
       objects: queueSubjects(found.map(({ queue }) => queue)),
       problem: `${problem}: ${joinNames(shown)}`,
       advice: lines(...found.slice(0, 5).map(clientsLine), remedy(found)),
-    });
+    };
+    return check === 'unaccounted'
+      ? outcome([{ ...said, check, level: 'warning' }])
+      : noteOrFinding(limits, { ...said, check });
   });
 
 function clientsLine({ queue, culprits }: Stuck): string {
-  const names = culprits.map(({ connection, prefetch }) => {
+  const names = culprits.map(({ connection, consumer: { prefetch_count: prefetch } }) => {
     const limit = prefetch ? `prefetch ${formatNumber(prefetch)}` : 'no prefetch';
     return `${ownerOf(connection)} (${limit}${isBlocked(connection) ? ', blocked by an alarm' : ''})`;
   });
   return `On ${queueName(queue.vhost, queue.name)}: ${joinFirst([...new Set(names)], 3)}`;
 }
 
-const texts: Record<StuckCheck, { readonly problem: string; remedy(found: readonly Stuck[]): string }> = {
+const texts: Record<Stuck['check'], { readonly problem: string; remedy(found: readonly Stuck[]): string }> = {
+  unaccounted: {
+    problem: 'queues have delivered nothing for a minute or more, although messages wait and a consumer is free',
+    remedy: (found) =>
+      lines(
+        found.some(({ recent }) => recent.arguments?.['x-single-active-consumer']) &&
+          'With x-single-active-consumer, the handover to the next consumer may have failed.',
+        'Restart these consumers, so that they subscribe again.',
+        closeAdvice(found),
+        `See what the broker has logged about them: ${commandToType('doctor')}`,
+      ),
+  },
   stalled: {
     problem: 'consumers hold messages and have acknowledged none for a minute or more',
     remedy: stalledRemedy,
@@ -83,21 +104,26 @@ const texts: Record<StuckCheck, { readonly problem: string; remedy(found: readon
 };
 
 function stalledRemedy(found: readonly Stuck[]): string {
-  const all = found.flatMap(({ recent, culprits }) => culprits.map(({ connection }) => ({ recent, connection })));
-  const hung = all.filter(({ connection }) => !isBlocked(connection));
-  // A temporary queue would go with the connection, and a shovel inside the broker has no address.
-  const closable = hung.find(
-    ({ recent, connection }) => !recent.exclusive && !recent.auto_delete && connection.name?.includes(' -> '),
-  );
+  const blocked = found.flatMap(({ culprits }) => culprits.map(({ connection }) => isBlocked(connection)));
   return lines(
-    hung.length < all.length &&
+    blocked.includes(true) &&
       'A blocked client cannot acknowledge. End the alarm; a restart of the client does not help.',
-    hung.length > 0 &&
+    blocked.includes(false) &&
       'Unless its work takes this long, the client hangs or omits the acknowledgement: repair and restart it.',
+    closeAdvice(found),
+  );
+}
+
+function closeAdvice(found: readonly Stuck[]): string | undefined {
+  // A temporary queue would go with the connection, and a shovel inside the broker has no address.
+  const closable = found
+    .flatMap(({ recent, culprits }) => (recent.exclusive || recent.auto_delete ? [] : culprits))
+    .find(({ connection }) => !isBlocked(connection) && connection.name?.includes(' -> '))?.connection;
+  return (
     closable &&
-      lines(
-        'When a connection closes, its messages are delivered again, which counts towards a delivery limit, and its exclusive and auto-delete queues are deleted.',
-        `Close that of ${ownerOf(closable.connection)}: ${commandToType('close_connection', [closable.connection.name ?? '', 'stuck'])}`,
-      ),
+    lines(
+      'When a connection closes, its messages are delivered again, which counts towards a delivery limit, and its exclusive and auto-delete queues are deleted.',
+      `Close that of ${ownerOf(closable)}: ${commandToType('close_connection', [closable.name ?? '', 'stuck'])}`,
+    )
   );
 }

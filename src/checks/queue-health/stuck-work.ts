@@ -1,82 +1,50 @@
-// Finds queues whose consumers make no progress: they acknowledge nothing, requeue for ever, or one takes everything.
+// Finds queues whose consumers make no progress: they get nothing, acknowledge nothing, requeue for ever, or one takes everything.
 
-import { type Channel, type Consumer, channelItems } from '../../api/connections.ts';
-import { path } from '../../api/management-api.ts';
-import { statisticsModeOf } from '../../api/overview.ts';
+import { type Connection, type Consumer, isActiveConsumer } from '../../api/connections.ts';
 import type { Queue } from '../../api/queues.ts';
-import { expectObject, filterObjects, rateColumns, rateOf } from '../../api/shapes.ts';
-import { collectItems } from '../../async/items.ts';
-import { CheckFailed, NotFound } from '../../errors.ts';
+import { filterObjects, rateOf } from '../../api/shapes.ts';
+import { CheckFailed } from '../../errors.ts';
 import { connectionsOf } from '../facts/connections.ts';
-import { flowOf, growthOf, readStatisticsInterval, sampleQuery, samplesOf, totalOf } from '../facts/flows.ts';
-import { queueWithoutStatistics, whyNoRates } from '../facts/missing-data.ts';
-import { askEach } from '../facts/node-queries.ts';
-import type { ScannedQueue } from '../facts/queue-scan.ts';
+import { flowOf, growthOf, samplesOf, totalOf } from '../facts/flows.ts';
 import type { AnsweringNode, Snapshot } from '../facts/snapshot.ts';
-import { joinQueueNames, levelOf, mergeOutcomes, notChecked, type Outcome } from '../finding.ts';
-import { type Stuck, type StuckCheck, stuckChecks, stuckOutcomes } from './stuck-texts.ts';
+import { mergeOutcomes } from '../finding.ts';
+import type { Doubts } from './backlogs.ts';
+import { type Stuck, type StuckCheck, stuckChecks, stuckOutcomes, type Worker } from './stuck-texts.ts';
+import { examineSuspects, type SharedReads } from './suspects.ts';
 
-/** Each of these takes a request. */
-const mostMeasured = 20;
 const seconds = 60;
 /** A consumer that holds fewer messages keeps little from the others. */
 const leastHoard = 10;
 
-export type Doubt = 'stuck' | 'unknown';
-export type Doubts = ReadonlyMap<Queue, Doubt>;
-
-/**
- * Collects suspects during the scan of all queues, and then judges them by their last minute. `judge` also returns
- * the suspects that it did not clear.
- */
-export function stuckWatcher(member: AnsweringNode, snapshot: Snapshot) {
-  const { limits, hasNotes } = snapshot;
-  const isWanted = stuckChecks.some((check) => {
-    const { warning } = limits[check];
-    return warning !== undefined && (hasNotes || Number.isFinite(warning));
-  });
-  const suspects: Queue[] = [];
-  const unknown: Queue[] = [];
-  return {
-    columns: rateColumns(['ack', 'deliver_get', 'redeliver'], 'consumers'),
-    visit({ queue, hasStatistics }: ScannedQueue): void {
-      if (queue.type === 'stream') return;
-      if (!hasStatistics) unknown.push(queue);
-      // The advice for a long queue depends on the result.
-      else if (isSuspect(queue) && (isWanted || levelOf('queue-length', lengthOf(queue), limits) !== 'ok'))
-        suspects.push(queue);
+/** Judges the suspects by their last minute. `doubts` has those that it did not clear. */
+export async function judgeStuck(member: AnsweringNode, snapshot: Snapshot, reads: SharedReads, all: readonly Queue[]) {
+  const { found, unknown, gap } = await examineSuspects(
+    all.toSorted((a, b) => lengthOf(b) - lengthOf(a)),
+    {
+      most: 20,
+      which: 'the 20 longest queues with slow consumers',
+      checksOf: (queue) => [...stuckChecks, ...(mayBeUnserved(queue) ? ['unaccounted' as const] : [])],
     },
-    async judge(): Promise<{ readonly outcome: Outcome; readonly doubts: Doubts }> {
-      if (statisticsModeOf(member.overview) !== 'rates')
-        return { outcome: notChecked(stuckChecks, whyNoRates(member.overview)), doubts: new Map() };
-      const sorted = suspects.toSorted((a, b) => lengthOf(b) - lengthOf(a));
-      const { found, unchecked } = await askEach(sorted.slice(0, mostMeasured), examiner(member, snapshot));
-      const failed = unchecked.filter(({ error }) => !(error instanceof NotFound));
-      const rest = sorted.slice(mostMeasured);
-      const gap = (queues: readonly Queue[], why: string) =>
-        notChecked(queues.length === 0 ? [] : stuckChecks, `unknown for ${joinQueueNames(queues)}, because ${why}`);
-      const reasons = [...new Set(failed.map(({ error }) => error.message))];
-      const failedFor = (why: string) => failed.filter(({ error }) => error.message === why).map(({ node }) => node);
-      return {
-        outcome: mergeOutcomes([
-          ...stuckOutcomes(found, limits),
-          gap(unknown, queueWithoutStatistics),
-          gap(rest, `only the ${mostMeasured} longest queues with slow consumers are measured`),
-          ...reasons.map((why) => gap(failedFor(why), why)),
-        ]),
-        doubts: new Map<Queue, Doubt>([
-          ...found.map(({ queue }) => [queue, 'stuck'] as const),
-          ...[...rest, ...reasons.flatMap(failedFor)].map((queue) => [queue, 'unknown'] as const),
-        ]),
-      };
-    },
-  };
+    (queue) => examine(reads, queue, () => connectionsOf(snapshot, member)),
+  );
+  const doubts: Doubts = new Map([
+    ...found.map(({ queue }) => [queue, 'stuck'] as const),
+    ...unknown.map((queue) => [queue, 'unknown'] as const),
+  ]);
+  return { outcome: mergeOutcomes([...stuckOutcomes(found, snapshot.limits), gap]), doubts };
 }
 
 const lengthOf = ({ messages = 0 }: Queue): number => messages;
 
+/** Messages wait, none move, and a consumer holds none. */
+export const mayBeUnserved = (queue: Queue): boolean =>
+  (queue.messages_ready ?? 0) > 0 &&
+  (queue.messages_unacknowledged ?? 0) < (queue.consumers ?? 0) &&
+  !rateOf(queue.message_stats, 'deliver_get') &&
+  !rateOf(queue.message_stats, 'ack');
+
 /** The present rates cover about 5 s, so they prove nothing. */
-function isSuspect(queue: Queue): boolean {
+export function mayBeStuck(queue: Queue): boolean {
   const { consumers = 0, messages_unacknowledged: held = 0, message_stats: counters } = queue;
   const acks = rateOf(counters, 'ack') ?? 0;
   const mayLoop = (rateOf(counters, 'redeliver') ?? 0) > acks;
@@ -89,39 +57,64 @@ function isSuspect(queue: Queue): boolean {
 const mayBeHoarded = ({ consumers = 0, messages, messages_unacknowledged: held = 0 }: Queue, acked: number): boolean =>
   consumers > 1 && held === messages && held >= leastHoard && held > acked;
 
-/** Returns a function that judges a suspect. It lists channels and connections once, and only if a queue seems stuck. */
-function examiner(member: AnsweringNode, snapshot: Snapshot) {
-  const { api } = member.node;
-  let interval: Promise<number> | undefined;
-  let channels: Promise<readonly Channel[]> | undefined;
-  return async (queue: Queue): Promise<readonly Stuck[]> => {
-    const { vhost = '/', name = '' } = queue;
-    interval ??= readStatisticsInterval(api);
-    // Between two reports of the statistics, every counter stands still.
-    const age = Math.max(seconds, (4 * (await interval)) / 1000);
-    const query = { ...sampleQuery({ seconds: age, step: 5 }), lengths_age: age, lengths_incr: 5 };
-    const recent: Queue = expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
-    const consumers = filterObjects<Consumer>([recent.consumer_details].flat()).filter(
-      ({ active }) => active !== false,
-    );
-    const check = symptomOf(recent, consumers);
-    if (check === undefined) return [];
-    channels ??= collectItems(channelItems(api, channelColumns));
-    const [listed, connections] = await Promise.all([channels, connectionsOf(snapshot, member)]);
-    const byName = new Map(listed.map((channel) => [channel.name, channel]));
-    const all = consumers.map((consumer) => ({ consumer, channel: byName.get(consumer.channel_details?.name) }));
-    const culprits = culpritsOf(check, all, recent.messages_unacknowledged ?? 0).map(({ consumer }) => {
-      const { connection_name: id = '', user = '' } = consumer.channel_details ?? {};
-      const connection = connections.find((one) => one.name === id) ?? { name: id, user };
-      return { connection, prefetch: consumer.prefetch_count };
-    });
-    if (culprits.length > 0) return [{ check, queue, recent, culprits }];
-    if (all.every(({ channel }) => channel !== undefined)) return [];
-    throw new CheckFailed('the server counts only the acknowledgements of AMQP 0-9-1 and STOMP');
-  };
+/** Lists channels and connections only if the queue seems stuck. */
+async function examine(
+  reads: SharedReads,
+  queue: Queue,
+  listConnections: () => Promise<readonly Connection[]>,
+): Promise<readonly Stuck[]> {
+  const recent = await reads.lasting(queue, seconds);
+  const consumers = filterObjects<Consumer>([recent.consumer_details].flat());
+  const isActive = (consumer: Consumer) => isActiveConsumer(consumer, recent);
+  const symptom = symptomOf(recent, consumers.filter(isActive));
+  const stands = standsStill(queue, recent);
+  if (symptom === undefined && !stands) return [];
+  const [channels, connections] = await Promise.all([reads.channels(), listConnections()]);
+  const all = consumers.map((consumer): Worker => {
+    const { name, connection_name: id = '', user = '' } = consumer.channel_details ?? {};
+    const connection = connections.find((one) => one.name === id) ?? { name: id, user };
+    return { consumer, connection, channel: channels.find((one) => one.name === name) };
+  });
+  const active = all.filter(({ consumer }) => isActive(consumer));
+  // A consumer that hands over to another is no longer active, and still holds its messages.
+  const serving = active.length > 0 ? active : all;
+  const free = stands ? serving.filter((one) => isFree(one, recent)) : [];
+  if (free.length > 0) return [{ check: 'unaccounted', queue, recent, culprits: free }];
+  const culprits = symptom === undefined ? [] : culpritsOf(symptom, serving, recent.messages_unacknowledged ?? 0);
+  if (symptom !== undefined && culprits.length > 0) return [{ check: symptom, queue, recent, culprits }];
+  if (serving.every(({ channel }) => channel !== undefined)) return [];
+  throw new CheckFailed('the server counts only the acknowledgements of AMQP 0-9-1 and STOMP');
 }
 
-const channelColumns = ['name', 'messages_unacknowledged', 'message_stats.redeliver'];
+/** Messages have waited in every sample, and none has moved. The list is up to 5 s newer than the samples. */
+function standsStill(queue: Queue, recent: Queue): boolean {
+  const amountsOf = (name: string) => samplesOf(recent, name).map(({ sample }) => sample);
+  const [ready, held] = [amountsOf('messages_ready'), amountsOf('messages_unacknowledged')];
+  const [{ sample: delivered = 0 } = {}] = samplesOf(recent.message_stats, 'deliver_get');
+  return (
+    ready.length > 1 &&
+    Math.min(...ready) > 0 &&
+    Math.min(...ready) <= (queue.messages_ready ?? 0) &&
+    held.every((amount) => amount === queue.messages_unacknowledged) &&
+    flowOf(recent.message_stats, 'deliver_get', 'ack').count === 0 &&
+    totalOf(queue.message_stats, 'deliver_get') <= delivered
+  );
+}
+
+/** Whether nothing on the side of a consumer keeps the next message from it. */
+function isFree({ consumer, channel, connection }: Worker, queue: Queue): boolean {
+  // A channel that has not reported its consumer has not reported its deliveries either.
+  if (!channel?.consumer_count) return false;
+  // The client sets the pace, by its credit or by reading slowly from a full socket.
+  if (consumer.arguments?.['x-credit'] !== undefined || Number(connection.send_pend) > 0) return false;
+  const holdsNone = queue.messages_unacknowledged === 0;
+  // The next single active consumer waits until the one before has settled its messages.
+  if (queue.arguments?.['x-single-active-consumer'] && !holdsNone) return false;
+  // A classic queue also obeys a prefetch for the whole channel, which newer servers do not show.
+  return (
+    totalOf(channel, 'messages_unacknowledged', 'acks_uncommitted') === 0 || (queue.type === 'quorum' && holdsNone)
+  );
+}
 
 function symptomOf(recent: Queue, consumers: readonly Consumer[]): StuckCheck | undefined {
   const { message_stats: counters, messages_unacknowledged: held = 0 } = recent;
@@ -138,11 +131,6 @@ function symptomOf(recent: Queue, consumers: readonly Consumer[]): StuckCheck | 
   if (acked === 0 && delivered <= 1.25 * growthOf(recent, 'messages_unacknowledged')) return 'stalled';
   const hasRoom = consumers.some(({ prefetch_count: prefetch }) => !prefetch || prefetch >= 0.9 * held);
   return consumers.length > 1 && hasRoom && mayBeHoarded(recent, acked) ? 'hoarded' : undefined;
-}
-
-interface Worker {
-  readonly consumer: Consumer;
-  readonly channel: Channel | undefined;
 }
 
 const heldBy = ({ channel }: Worker): number => Number(channel?.messages_unacknowledged ?? 0);

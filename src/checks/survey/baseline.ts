@@ -10,8 +10,8 @@ import { isLinkQueue } from '../../queues/link-queues.ts';
 import { countMessages, totalMessages } from '../../queues/message-counts.ts';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.ts';
 import { objectKey } from '../../text/object-key.ts';
+import { isLeaderless } from '../queue-health/leaders.ts';
 import { hasStaleMirror, syncsAutomatically } from '../queue-health/mirrors.ts';
-import { isLeaderless } from '../queue-health/queues.ts';
 
 /** The state of the cluster before the run, for the final verification. */
 export interface Baseline {

@@ -1,7 +1,7 @@
 import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/facts/views.ts';
 import { raisedAlarms } from '../../checks/nodes/resources.ts';
+import { listLeaderlessQueues } from '../../checks/queue-health/leaders.ts';
 import { mirrorCritical } from '../../checks/queue-health/mirrors.ts';
-import { listLeaderlessQueues } from '../../checks/queue-health/queues.ts';
 import {
   type CriticalQueue,
   findUnderReplicated,

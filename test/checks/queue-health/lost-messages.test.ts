@@ -106,9 +106,19 @@ describe('dropped', () => {
     for (const check of checks) expect(notChecked).toContainEqual({ check, reason: expect.stringContaining(reason) });
   });
 
-  it('needs a binding behind the dead letter exchange', async () => {
-    expect(await dropped(withExchange)).toEqual([expect.stringContaining('dlx is missing or has no binding')]);
-    expect(await dropped(withExchange, 50, { 'GET exchanges/%2F/dlx/bindings/source': [{}] })).toEqual([]);
+  it('needs a route from the dead letter exchange to another queue', async () => {
+    const boundTo = (...queues: readonly string[]) => ({
+      'GET exchanges/%2F/dlx': { type: 'fanout' },
+      'GET exchanges/%2F/dlx/bindings/source': queues.map((destination) => ({
+        destination,
+        destination_type: 'queue',
+      })),
+      'GET queues/%2F/q/bindings': [],
+    });
+    expect(await dropped(withExchange)).toEqual([expect.stringContaining('dlx is missing')]);
+    expect(await dropped(withExchange, 50, boundTo())).toEqual([expect.stringContaining('to no queue')]);
+    expect(await dropped(withExchange, 50, boundTo('q'))).toEqual([expect.stringContaining('leads back to it')]);
+    expect(await dropped(withExchange, 50, boundTo('parked'))).toEqual([]);
   });
 
   it.each([

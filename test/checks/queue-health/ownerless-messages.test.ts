@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { judgeOwnerless } from '../../../src/checks/queue-health/ownerless-messages.ts';
+import { sharedReads } from '../../../src/checks/queue-health/suspects.ts';
 import { fakeApi } from '../../commands/fakes.ts';
 
 const channel = (name: string, held: number, more: object = {}) => ({
@@ -15,7 +16,7 @@ async function judge(channels: readonly object[], { rate = 5, amounts = [40, 41,
     consumer_details: [{ prefetch_count: 40, channel_details: { name: 'a', connection_name: 'worker' } }],
   };
   const api = fakeApi({ 'GET nodes': [], 'GET queues/shop/work': queue, 'GET channels': channels });
-  const { found, notChecked } = await judgeOwnerless(api, [queue]);
+  const { found, notChecked } = await judgeOwnerless(sharedReads(api), [queue]);
   expect(notChecked).toEqual([]);
   return found;
 }

@@ -131,11 +131,8 @@ test('reports nodes that are quorum-critical now or by replica count', async () 
   ]);
 });
 
-test('does not advise consumers for a long stream', async () => {
-  const { findings } = await healthWith(queue('audit', { type: 'stream', messages: 2000 }));
-  expect(findings).toMatchObject([
-    { advice: expect.stringMatching(/^Consumers do not shorten a stream .*max-age.*$/) },
-  ]);
+test('a long stream is no backlog', async () => {
+  expect((await healthWith(queue('audit', { type: 'stream', messages: 2000 }))).findings).toEqual([]);
 });
 
 test('asks a new queue for its totals, and passes nothing if it has none', async () => {
@@ -156,7 +153,7 @@ test('asks a new queue for its totals, and passes nothing if it has none', async
 
 test('does not call a stream leaderless because the totals omit its node', async () => {
   const report = await healthWith(queue('audit', { type: 'stream', node: undefined }));
-  expect(report).toMatchObject({ findings: [], notChecked: [{ check: 'leaders' }, { check: 'queue-length' }] });
+  expect(report).toMatchObject({ findings: [], notChecked: [{ check: 'leaders' }] });
 });
 
 test('checks the mirrors that a queue lists without statistics', async () => {
