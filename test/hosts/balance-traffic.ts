@@ -120,7 +120,9 @@ export async function openTraffic(login: Options.Connect) {
     await declare('handover', { ...quorum, ...single, 'x-delivery-limit': -1 });
     await fill('handover', 82);
     const { promise: first, resolve } = Promise.withResolvers<ConsumeMessage>();
-    const old = await consume('handover', (_, message) => resolve(message));
+    const old = await consume('handover', (channel, message) =>
+      message.fields.deliveryTag === 1 ? resolve(message) : channel.ack(message),
+    );
     const message = await first;
     await consume('handover', acknowledges, { priority: 10 });
     old.nack(message);
@@ -143,7 +145,6 @@ export async function openTraffic(login: Options.Connect) {
       await consume('late-classic', () => {}, { noAck: true });
       await consume('late-quorum', after(100));
     },
-    subscribeAgain: () => consume('handover', acknowledges, { priority: 10 }),
     close: async () => {
       for (const timer of timers) clearTimeout(timer);
       for (const socket of sockets) socket.destroy(new Error('the test has ended'));

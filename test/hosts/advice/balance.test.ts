@@ -24,7 +24,7 @@ withLab('trixie', 'queues that do not balance', (lab) => {
     const { stdout } = await new Watched(start(...health('--api-only', '--vhosts', vhost, '-o', 'json'))).ended;
     const { findings, notes } = JSON.parse(stdout);
     return [...findings, ...notes].flatMap(({ check, names = [] }: Said) =>
-      names.filter((name) => name.endsWith(` in ${vhost}`)).map((name) => `${check} ${name.split(' ')[0]}`),
+      names.filter((name) => name.endsWith(` in ${vhost}`)).map((name) => `${check} ${name.split(' ').at(-3)}`),
     );
   };
 
@@ -79,7 +79,7 @@ withLab('trixie', 'queues that do not balance', (lab) => {
     ]);
   });
 
-  test('a failed handover is a warning, and ends when the consumers subscribe again', async ({ skip }) => {
+  test('a failed handover is a warning, and ends with the connection of a consumer', async ({ skip }) => {
     const queue = await described('bad', 'handover');
     skip(lab().suite !== 'trixie', 'the fault is known for 4.0.5');
     expect(queue.consumers?.map(({ active }) => active)).toEqual([false, false]);
@@ -87,7 +87,6 @@ withLab('trixie', 'queues that do not balance', (lab) => {
     await awaitText([...report, '--nagios'], 'a consumer is free');
     await awaitText(report, 'a consumer is free: handover in bad (0 held, 82 waiting)');
     await follow('close_connection', ['describe-queue', 'handover', '-p', 'bad'], { confirm: true });
-    await bad.subscribeAgain();
     await until('the backlog to go', async () => (await described('bad', 'handover')).messages === 0);
     expect(await saidAbout('bad')).not.toContain('unaccounted handover');
   });
@@ -102,7 +101,9 @@ withLab('trixie', 'queues that do not balance', (lab) => {
     expect(messagesOf(await described('bad', 'orders'))).toContain('did not route them to orders-parked');
     const mail = ['describe-queue', 'mail', '-p', 'bad'];
     expect(await awaitText(mail, 'routes the key send')).not.toContain('declare_exchange');
-    await follow('declare_binding --source failed --routing-key send', mail, { fill: { QUEUE: 'parked' } });
+    await follow('declare_binding --source failed --destination --routing-key send', mail, {
+      fill: { QUEUE: 'parked' },
+    });
     await until('dead letters to arrive', async () => Number((await described('bad', 'parked')).messages) > 0);
     await expectGone('routes the key send', mail);
   });
