@@ -71,7 +71,7 @@ export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
     const queue = await getDefinition(this.cluster.api, flags.vhost, args.name).catch(asUnknown);
     if (queue === undefined || queue.auto_delete || flags['auto-delete'] || queue.durable !== flags.durable)
       return error;
-    const present: Settings = { ...queue.arguments, 'x-queue-type': typeOfQueue(queue) };
+    const present: Settings = { 'x-queue-type': typeOfQueue(queue), ...queue.arguments };
     const type = refused?.key === 'x-queue-type' ? refused.value : typeOfQueue(queue);
     const target: Settings = { 'x-queue-type': type, ...wanted };
     const changes = [...new Set([...Object.keys(target), ...knownArguments])]

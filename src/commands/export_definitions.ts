@@ -9,6 +9,7 @@ import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../defi
 import type { Transformation } from '../definitions/transform.ts';
 import { DataError, NotOverHttp, Unavailable, UsageError } from '../errors.ts';
 import { nothing, type Result } from '../format/result.ts';
+import { commandToType } from '../text/advice.ts';
 import { plainVersion } from '../text/quantities.ts';
 
 const transformations: readonly Transformation[] = [
@@ -140,7 +141,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
         note,
       });
     }
-    chunks = notingVoidValues(chunks, note);
+    chunks = notingUndefined(chunks, note);
     if (flags.sorted) chunks = (await import('../definitions/sorted-export.ts')).sortedExport(chunks);
     if (args.file === '-') return { kind: 'bytes', chunks };
     await writeFileAtomically(args.file, chunks);
@@ -148,17 +149,24 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   }
 }
 
-/** Passes the export on, and warns if an argument has the text that RabbitMQ writes for a void value. */
-async function* notingVoidValues(chunks: AsyncIterable<Uint8Array>, note: (line: string) => void) {
-  let [text, isFound] = ['', false];
+/** Passes the export on, and warns where it has the text "undefined", which an import takes literally. */
+async function* notingUndefined(chunks: AsyncIterable<Uint8Array>, note: (line: string) => void) {
+  let [text, hasVoid, hasType] = ['', false, false];
   for await (const chunk of chunks) {
     text = text.slice(-2000) + Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString('latin1');
-    isFound ||= text.includes(':"undefined"') && /"arguments":\{(?:[^{}]*,)?"(?!x-)[^"]*":"undefined"/.test(text);
+    if (text.includes(':"undefined"')) {
+      hasVoid ||= /"arguments":\{(?:[^{}]*,)?"(?!x-)[^"]*":"undefined"/.test(text);
+      hasType ||= /("metadata":\{[^{}]*"default_queue_type"|"x-queue-type"):"undefined"/.test(text);
+    }
     yield chunk;
   }
-  if (isFound)
+  if (hasVoid)
     note(
       'Warning: an argument in the export has the text "undefined", which is how RabbitMQ writes a header binding without a value (AMQP void). No import can declare such a binding: create it again with an AMQP client.',
+    );
+  if (hasType)
+    note(
+      `Warning: the export has the word "undefined" as a default_queue_type or an x-queue-type. A node that loads it refuses clients that ask for a classic queue. Replace it with "classic" in the file. To correct a virtual host of this cluster: ${commandToType('update_vhost_metadata', ['VHOST'], { 'default-queue-type': 'classic' })}`,
     );
 }
 

@@ -3,7 +3,7 @@
 import { strayAdvice, strayMessage } from '../checks/nodes/cluster-id.ts';
 import { headOf, hostOf } from '../config/addresses.ts';
 import { brokerUnit } from '../machines/broker/broker-service.ts';
-import { commandOnMachine, commandToType, containerOfNode, lines } from '../text/advice.ts';
+import { commandOnMachine, commandToType, containerOfNode, lines, throughNodeTool } from '../text/advice.ts';
 import { type MachineFacts, type NodeFacts, runs } from './facts.ts';
 import type { Incident } from './incident.ts';
 import { and, type Names, subject } from './phrases.ts';
@@ -67,7 +67,7 @@ export const stray = ({ name }: NodeFacts): Incident => ({
   evidence: ['Its metadata store has another cluster id than that of the majority.'],
 });
 
-export const alone = ({ name, unseen }: NodeFacts, peers: Names, isSameData: boolean): Incident => ({
+export const alone = ({ name, unseen, refusesLogin }: NodeFacts, peers: Names, isSameData: boolean): Incident => ({
   node: name,
   cause: 'unclear',
   problem: `runs alone, although ${subject(peers, 'lists', 'list')} it as a member`,
@@ -76,7 +76,11 @@ export const alone = ({ name, unseen }: NodeFacts, peers: Names, isSameData: boo
       ? 'Its data has the id of this cluster: it has probably removed the others.'
       : `It was reset, or it has removed the others. rabbitctl cannot tell which without the cluster ids on the machines${unseen === undefined ? '' : ` (${unseen})`}.`,
   ],
-  advice: `Find out which side has your data before you stop a node: ${commandToType('cluster_status', [], { node: name })}`,
+  advice: throughNodeTool(
+    refusesLogin ? name : undefined,
+    () =>
+      `Find out which side has your data before you stop a node: ${commandToType('cluster_status', [], { node: name })}`,
+  ),
 });
 
 export function renamed({ name }: NodeFacts, { hostNames, others, directory }: MachineFacts): Incident {

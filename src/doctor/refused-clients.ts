@@ -1,4 +1,5 @@
 import { listVhosts } from '../api/vhosts.ts';
+import { withPresentState } from '../checks/applications/present-state.ts';
 import { listLogFiles, readClientLog } from '../checks/applications/read-refusals.ts';
 import { continuesAfter, lastTime, mergeRefusals, type Refusal, refusalsText } from '../checks/applications/refusal.ts';
 import { refusalAdvice } from '../checks/applications/refusal-advice.ts';
@@ -6,7 +7,7 @@ import { type DoctorItem, failure, ok, warning } from '../checks/doctor-item.ts'
 import { askEach, withoutResult } from '../checks/facts/node-queries.ts';
 import type { Node } from '../cluster/cluster.ts';
 import { asUnknown } from '../errors.ts';
-import { commandToType, lines } from '../text/advice.ts';
+import { commandToType, lines, throughNodeTool } from '../text/advice.ts';
 import { judgeDisconnects } from './lost-connections.ts';
 import { missingAccessAdvice } from './missing-access.ts';
 import { judgeTimeouts } from './slow-consumers.ts';
@@ -20,8 +21,9 @@ export async function checkRefusedClients(node: Node, answersHttp: boolean): Pro
     const { refusals, timeouts, disconnects } = await readClientLog(node, files?.get(node.name) ?? [], now);
     const vhosts = api && refusals.length > 0 ? await listVhosts(api, ['name']).catch(asUnknown) : undefined;
     const names = vhosts?.flatMap(({ name }) => name ?? []);
+    const checked = await withPresentState(node, mergeRefusals(refusals), now - 300_000);
     return [
-      judgeRefusals(node.name, mergeRefusals(refusals), now, names),
+      throughNodeTool(answersHttp ? undefined : node.name, () => judgeRefusals(node.name, checked, now, names)),
       ...(await judgeTimeouts(timeouts, api, now)),
       ...judgeDisconnects(node.name, disconnects, now),
     ];

@@ -36,6 +36,7 @@ import { checkAlarmThreshold, checkBroker, checkTlsListeners } from './broker-br
 import { findHiddenCause } from './hidden-cause.ts';
 import { withHiddenCause, withIncident, withoutCookieCopy, withoutUpgrade, withReplicas } from './incident-branch.ts';
 import { type HeardLog, hearLog, type Symptom, symptomsTitle, withWarnings } from './logged-warnings.ts';
+import { withMissingLogin } from './missing-access.ts';
 import { checkRefusedClients } from './refused-clients.ts';
 import { findSilent, ifMachineSilent, silentBranch } from './silent-branch.ts';
 
@@ -215,23 +216,23 @@ async function examineOne(
 ): Promise<ExaminedNode> {
   const target = inspected.get(node);
   const others = [...inspected.values()].filter((other) => other.node !== node);
+  const isActive = target?.machine.probe?.service === 'active';
   const [between, here, cause, machine] = await Promise.all([
     target === undefined ? undefined : checkPeerConnections(target, others),
-    checkHttp(node),
+    checkHttp(node).then((http) => (isActive ? withMissingLogin(http, node) : http)),
     target && findHiddenCause(target, others, isSilent),
     target && withLogs(checkMachine(node.name, target.machine), node),
   ]);
   const answersHttp = here.items.every(({ level }) => level !== 'failed');
-  const clients =
-    target?.machine.probe?.service === 'active'
-      ? await checkRefusedClients(node, answersHttp)
-      : [skipped('clients', 'not checked: this needs the log of a running node')];
+  const clients = isActive
+    ? await checkRefusedClients(node, answersHttp)
+    : [skipped('clients', 'not checked: this needs the log of a running node')];
   const shared = entry ?? (here.items.some(({ name }) => name === 'own HTTP') ? node.address : undefined);
   const route = shared === undefined ? 'own' : 'shared';
   const asked = shared ? withApi(node, shared) : node;
   const [broker, threshold, listeners] = await Promise.all([
     checkBroker(asked, answersHttp ? route : 'none'),
-    target?.machine.probe?.service === 'active' && !isSilent
+    isActive && !isSilent
       ? checkAlarmThreshold(asked, answersHttp)
       : skipped(
           'memory-limit',
@@ -251,7 +252,7 @@ async function examineOne(
     node: node.name,
     branches: target?.machine.dead ? withoutAdvice(branches) : withHiddenCause(branches, cause),
   };
-  return target?.machine.probe?.service === 'active' && answersHttp ? withReplicas(examined, node) : examined;
+  return isActive && answersHttp ? withReplicas(examined, node) : examined;
 }
 
 /** A disk that is full stops the broker, which then raises no alarm. */

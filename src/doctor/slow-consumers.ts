@@ -24,7 +24,11 @@ export async function judgeTimeouts(
   const shown = recent.slice(0, 5);
   const queues: Queue[] = [];
   for (const vhost of new Set(shown.flatMap((one) => (one.queue === undefined ? [] : [one.vhost]))))
-    queues.push(...((api && (await listQueues(api, vhost, ['policy', 'arguments']).catch(asUnknown))) ?? []));
+    queues.push(
+      ...((api &&
+        (await listQueues(api, vhost, ['policy', 'arguments', 'effective_policy_definition']).catch(asUnknown))) ??
+        []),
+    );
   const remedies = new Map(shown.map((one) => remedyFor(one, queues)).map((remedy) => [remedy, remedy]));
   const problem = [
     'consumers have lost their channel, because they did not acknowledge a message in time',
@@ -56,6 +60,8 @@ function remedyFor({ vhost, queue: name, limit }: ConsumerTimeout, queues: reado
   const argument = queue.arguments?.['x-consumer-timeout'];
   if (argument !== undefined && Number(argument) <= (limit ?? Number(argument)))
     return `No policy can allow more time than the argument x-consumer-timeout of ${shown}: declare a queue with a higher one.`;
+  if (Number(queue.effective_policy_definition?.['consumer-timeout']) > Number(limit))
+    return `The policy of ${shown} allows more time by now.`;
   if (queue.policy)
     return `To allow more time for ${shown}, and the other queues of its policy: ${commandToType('update_policy', [queue.policy], { vhost, set: `consumer-timeout=${longer}` })}`;
   const [pattern = ''] = exactPatterns([name]).map((exact) => exact.pattern);

@@ -38,6 +38,22 @@ export function advisingThrough(member: string | undefined): Disposable {
   return { [Symbol.dispose]: () => setAdviceRoute(own) };
 }
 
+let toolNode: string | undefined;
+
+/** Commands that rabbitmqctl has with the same words, and that rabbitctl would send over HTTP. */
+const inNodeTool =
+  /^(add_user|change_password|set_user_tags|set_permissions|list_(users|user_permissions|vhosts)|update_vhost_metadata|cluster_status)$/;
+
+/** Writes the advice for a node whose HTTP API refuses the login or does not answer. Its own tool needs no login. */
+export function throughNodeTool<T>(node: string | undefined, advise: () => T): T {
+  toolNode = node;
+  try {
+    return advise();
+  } finally {
+    toolNode = undefined;
+  }
+}
+
 /** Joins texts with line ends, and omits those that are absent. */
 export const lines = (...texts: readonly (string | false | undefined)[]): string =>
   texts.filter((text) => text !== undefined && text !== false).join('\n');
@@ -60,6 +76,10 @@ export type AdviceOptions = Readonly<Record<string, string | readonly string[] |
  */
 export function commandToType(command: string, words: readonly string[] = [], options: AdviceOptions = {}): string {
   const { node, vhost, ...others } = options;
+  if (toolNode !== undefined && inNodeTool.test(command)) {
+    const toolWords = ['rabbitmqctl', command, ...argsOf(vhost === '/' ? undefined : vhost, others, words)];
+    return commandToType('on-node', toolWords, { node: node ?? toolNode });
+  }
   const nodeArgs =
     typeof node !== 'string' || route.node.includes(node) ? route.node : [...route.otherNode, '-n', node];
   // Without -p, this plan covers all virtual hosts.
@@ -72,13 +92,17 @@ export function commandToType(command: string, words: readonly string[] = [], op
       ...nodeArgs,
       ...command.split(' '),
     ],
-    ...(typeof vhost === 'string' && !isDefault ? vhostArgs(vhost) : []),
-    ...optionArgs(others),
-    // A queue may be called --all.
-    ...(words.some((word) => word.startsWith('-')) ? ['--'] : []),
-    ...words,
+    ...argsOf(isDefault ? undefined : vhost, others, words),
   ]);
 }
+
+const argsOf = (vhost: AdviceOptions[string], options: AdviceOptions, words: readonly string[]): readonly string[] => [
+  ...(typeof vhost === 'string' ? vhostArgs(vhost) : []),
+  ...optionArgs(options),
+  // A queue may be called --all.
+  ...(words.some((word) => word.startsWith('-')) ? ['--'] : []),
+  ...words,
+];
 
 /** Like `commandToType`, for a cluster of the config file that need not be the one of this invocation. */
 export function commandInCluster(cluster: string, ...call: Parameters<typeof commandToType>): string {
@@ -155,6 +179,24 @@ export function startAdvice(node: string, lead: string, container = containers.g
   const [instead, words = []] = container.engine.remedies(container.name, {}).stopped[0] ?? [];
   return `${lead.trim() === '' ? lead : `${instead}: `}${commandOnEngine(container, words)}`;
 }
+
+/**
+ * Returns the indented steps that restart a node which has a fault, so that the plan of restart-node would be blocked.
+ * stop-node checks the majorities, also in a container, but leaves a pod to its scheduler.
+ */
+export function restartSteps(node: string): string {
+  const container = containers.get(node);
+  if (container?.engine.scheduler === undefined)
+    return lines(`  ${commandToType('stop-node', [node])}`, `  ${commandToType('start-node', [node])}`);
+  return lines(
+    `  ${majorityCheck(node)}`,
+    `  Only if that check passes, delete its pod: ${commandOnEngine(container, ['delete', 'pod', container.name])}`,
+  );
+}
+
+/** For a restart that rabbitctl cannot do itself. */
+export const majorityCheck = (node: string): string =>
+  `First check that the queues keep their majority without the node: ${commandToType('check_if_node_is_quorum_critical', [], { node })}`;
 
 /** Formats a command for sh without naming its place, such as a part of a pipeline. */
 export const commandInSh = (argv: readonly string[]): string => toCopy(quoteWords(argv));

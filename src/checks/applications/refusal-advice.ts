@@ -2,10 +2,14 @@ import { shownName, visible } from '../../format/visible.ts';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.ts';
 import { changeQueueCommand, refusedArgument } from '../../queues/rules/arguments.ts';
 import { commandToType, lines, settingCommands } from '../../text/advice.ts';
+import type { CheckedRefusal } from './present-state.ts';
 import { type Refusal, withoutNames } from './refusal.ts';
 
 /** Returns the known remedies for the first refusals. `vhosts` are those that exist, if known. */
-export const refusalAdvice = (refusals: readonly Refusal[], vhosts: readonly string[] = []): readonly string[] => [
+export const refusalAdvice = (
+  refusals: readonly CheckedRefusal[],
+  vhosts: readonly string[] = [],
+): readonly string[] => [
   ...new Map(
     refusals
       .slice(0, 5)
@@ -15,8 +19,10 @@ export const refusalAdvice = (refusals: readonly Refusal[], vhosts: readonly str
 ];
 
 /** A cause repeats names that a client chose, and these can imitate any other cause. So each pattern has the broker's own start. */
-function remediesFor(refusal: Refusal): readonly string[] {
+function remediesFor(refusal: CheckedRefusal): readonly string[] {
   const { cause, code, user, vhost = '/' } = refusal;
+  if (refusal.state === 'mended')
+    return [`This refusal no longer describes the broker, so let the client try again: ${visible(cause)}`];
   if (user !== undefined && lacksAccess(refusal))
     return [`Check the permissions: ${commandToType('list_user_permissions', [user])}`];
   if (/^negotiated frame_max .* is lower/.test(cause))
@@ -27,6 +33,8 @@ function remediesFor(refusal: Refusal): readonly string[] {
     return [
       'On RabbitMQ 3.8, a client can forge such log entries. Check in the application that it is refused before you change anything.',
     ];
+  if (/^inequivalent arg 'x-queue-type' .*: received (the value )?'undefined'[^:]*$/s.test(cause))
+    return [undefinedDefault(vhost)];
   if (/^inequivalent arg 'x-queue-type' .* but current is (the value )?'quorum'( of type '\w+')?$/s.test(cause))
     return [
       `If the clients declare no type and no delay queue with x-expires, and all durable queues of ${vhost} are quorum queues: ${setDefaultQueueType(vhost, 'quorum')}`,
@@ -90,11 +98,20 @@ function changeAdvice({ cause, code, vhost: own }: Refusal): readonly string[] {
   // A queue's name or an argument's value that imitates the words between them could point to another queue.
   const isPlain = cause.split("' in vhost '").length === 2 && !cause.endsWith('...');
   if (code !== '406' || !isPlain || !refused || refused.vhost !== own) return [];
-  const { vhost, queue, key, value } = refused;
+  const { vhost, queue, key, value, current } = refused;
+  if (value === current)
+    return [
+      `The queue has that value of ${visible(key)} already, but was declared with another data type or without the argument. Let all clients declare it in the same way.`,
+    ];
   return [
+    ...(key === 'x-queue-type' && current === 'undefined' ? [undefinedDefault(vhost)] : []),
     `If the queue should be as these clients declare it, change it; it keeps its messages. The broker names only the first argument that differs, so add any others: ${changeQueueCommand(vhost, queue, { [key]: value })}`,
   ];
 }
+
+/** The broker adds the default to each declaration without a type, and then compares that text. */
+const undefinedDefault = (vhost: string): string =>
+  `Queues get the type "undefined" if their virtual host has that word as its default queue type. Give it a real one: ${setDefaultQueueType(vhost, 'classic')}`;
 
 export const setDefaultQueueType = (vhost: string, type: string): string =>
   commandToType('update_vhost_metadata', [vhost], { 'default-queue-type': type });

@@ -1,4 +1,4 @@
-import { commandToType, containerOfNode, lines } from '../../text/advice.ts';
+import { commandToType, lines, restartSteps } from '../../text/advice.ts';
 import { objectKey } from '../../text/object-key.ts';
 import {
   type HealthFinding,
@@ -67,8 +67,6 @@ const erlangAtom = (text: string): string =>
 export const memberMissing = 'while a member is missing, only the replicas of quorum queues are compared';
 
 const repair = (node: string) => commandToType('repair-node', [node]);
-/** The plan of restart-node would be blocked by the very fault. */
-const restart = (node: string) => ['stop-node', 'start-node'].map((command) => `  ${commandToType(command, [node])}`);
 const oneByOne = (group: Group) => group.length > 1 && 'health then prints the command for the next one.';
 const coordinator = '{rabbit_stream_coordinator, node()}';
 
@@ -80,12 +78,11 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
       : ['its replicas of these quorum queues', 'Their files may be damaged.'];
     const ifCrashed = lines(
       "If the node ran out of file descriptors (emfile in its log), they may only have crashed. Then try a restart first. It disconnects the node's clients:",
-      ...restart(node),
+      restartSteps(node),
     );
     const advice = lines(
       `${reason} Stop no other node.`,
-      // stop-node checks the majorities first. Nothing does that for a pod.
-      !hasLostData && !containerOfNode(node)?.engine.scheduler && ifCrashed,
+      !hasLostData && ifCrashed,
       `To rebuild them from the other replicas: ${repair(node)}`,
     );
     const more = { check: 'quorum', cause: 'dead-replicas', objects: queueSubjects(group) } as const;
@@ -119,7 +116,7 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
       lines(
         `To find the cause: ${commandToType('doctor', [node])}`,
         "A restart of the node starts the durable queues again. It disconnects the node's clients:",
-        ...restart(node),
+        restartSteps(node),
       ),
     ),
   left_replica: (group, { node }) =>
@@ -199,7 +196,7 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
         'Stop no other node. A node that has just joined or returned votes once it has caught up.',
         `To compare its log with those of the other members: ${commandToType('metadata_store_status', [], { node })}`,
         "If it does not catch up, restart it. That disconnects the node's clients:",
-        ...restart(node),
+        restartSteps(node),
       ),
     ),
   group_gap: (group, { name, detail }) =>
@@ -207,8 +204,9 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
       group,
       `${groupTitle(name)} has no working replica on ${detail}, although that node runs`,
       lines(
-        'A restart of that node starts a replica that has crashed. If the node has lost its data or runs a group of its own, remove it from the cluster and add it again.',
         `To find the cause: ${commandToType('doctor', [detail])}`,
+        'If the node has lost its data or runs a group of its own, remove it from the cluster and add it again. If the replica has only crashed, restart the node:',
+        restartSteps(detail),
       ),
     ),
   former_group: (group, { node, name, detail }) => {

@@ -218,8 +218,9 @@ function versions({ machine }: InspectedNode, others: readonly InspectedNode[]):
       : [`${node.name} has ${facts.version}`],
   );
   if (different.length === 0) return [];
+  const to = [own, ...others.flatMap((other) => other.machine.facts?.version ?? [])].toSorted(compareVersions).at(-1);
   const advice = machine.container
     ? 'Give all nodes the same image.'
-    : `Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
+    : `Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', [], { to })}`;
   return [warning('version', `it has ${own}, ${different.join(', ')}`, advice)];
 }

@@ -3,7 +3,7 @@ import { asUnknown } from '../../errors.ts';
 import { script } from '../../ssh/script.ts';
 import { runAsOwner } from '../../ssh/sudo.ts';
 import { clientsWithMostConnections, topClientsText } from '../../status/clients.ts';
-import { commandToType, containerOfNode, lines } from '../../text/advice.ts';
+import { commandToType, containerOfNode, lines, majorityCheck } from '../../text/advice.ts';
 import { formatNumber } from '../finding.ts';
 
 /** A broker's open files, as its machine counts them. A broker that has none left cannot say so itself. */
@@ -54,7 +54,7 @@ export async function describeUsedUp(
       isLeak &&
         'If the clients are already dead, their connections may stay open because they use no heartbeats. Close those connections, and turn on heartbeats in the client.',
       containerOfNode(node)
-        ? `To allow more, raise the limit nofile${andPorts(limit)} of its container.`
+        ? `To allow more, raise the limit nofile${andPorts(limit)} of its container, which restarts it. ${majorityCheck(node)}`
         : `To allow more, raise LimitNOFILE${andPorts(limit)} of its service and restart it. This prints the settings: ${commandToType('generate systemd-override', [], { 'file-descriptors': String(Math.max(65_536, 2 * limit)) })}`,
     ),
   };

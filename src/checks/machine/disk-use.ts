@@ -61,7 +61,14 @@ function describeQueue(node: string, line: string): readonly string[] {
   const size = `${queue} takes ${megabytes(bytes)} on ${node}, with ${count}`;
   if (type === 'stream') return [`The stream ${size}. Limit it with max-age or max-length-bytes in a policy.`];
   const isHeld = Number(unacknowledged) > 0;
-  const summary = `The ${type} queue ${size}${isHeld ? ` (${unacknowledged} unacknowledged)` : ''}.`;
+  const isPurgeable = Number(messages) > Number(unacknowledged);
+  const summary = `The ${type} queue ${size}${isHeld ? ` (${unacknowledged} unacknowledged)` : ''}.${isPurgeable ? ' Consume or purge its ready messages.' : ''}`;
+  if (type === 'quorum' && messages === '0')
+    return [
+      summary,
+      '  Its Raft log still has consumed messages, until RabbitMQ truncates it after further traffic. A purge frees nothing.',
+      `  Deleting the queue frees the space now, but cancels its consumers, and you must declare it and its bindings again: ${commandToType('delete_queue', [decode(name)], { vhost: decode(vhost) })}`,
+    ];
   if (channel === undefined)
     return isHeld
       ? [summary, `  Find the consumers of ${queue}: ${commandToType('list_consumers', [], { vhost: decode(vhost) })}`]

@@ -1,6 +1,6 @@
 import { headOf } from '../../config/addresses.ts';
 import { slowBootWarning } from '../../machines/broker/boot-time.ts';
-import { commandOnMachine, commandToType, lines, startAdvice } from '../../text/advice.ts';
+import { commandOnMachine, commandToType, lines, restartSteps, startAdvice } from '../../text/advice.ts';
 import { megabytes } from '../../text/quantities.ts';
 import { type Branch, type DoctorItem, failure, ok, skipped, warning } from '../doctor-item.ts';
 import { latestInLog } from '../facts/boot-failures.ts';
@@ -75,14 +75,16 @@ function cookie(node: string, { facts }: InspectedMachine): DoctorItem {
     );
   }
   const [user, mode = ''] = owner.split(' ');
-  const advice = lines(
-    `Set its owner, ${commandOnMachine(node, ['chown', brokerUser === 'rabbitmq' ? 'rabbitmq:rabbitmq' : brokerUser, file])}`,
-    `Set its mode, ${commandOnMachine(node, ['chmod', '400', file])}`,
-  );
-  if (user !== brokerUser && brokerUser !== 'root')
-    return failure('cookie', `.erlang.cookie belongs to ${user}: the node cannot read it`, advice);
+  const hasOwner = user === brokerUser || brokerUser === 'root';
   // Erlang refuses a cookie file that other users can read.
-  if (!/^[4-7]00$/.test(mode))
+  const hasMode = /^[4-7]00$/.test(mode);
+  const advice = lines(
+    !hasOwner &&
+      `Set its owner, ${commandOnMachine(node, ['chown', brokerUser === 'rabbitmq' ? 'rabbitmq:rabbitmq' : brokerUser, file])}`,
+    !hasMode && `Set its mode, ${commandOnMachine(node, ['chmod', '400', file])}`,
+  );
+  if (!hasOwner) return failure('cookie', `.erlang.cookie belongs to ${user}: the node cannot read it`, advice);
+  if (!hasMode)
     return failure(
       'cookie',
       `.erlang.cookie has mode ${mode}: Erlang requires that only its owner can read it`,
@@ -179,7 +181,7 @@ function registration(node: string, { probe, facts }: InspectedMachine): readonl
     failure(
       'epmd',
       problem,
-      `Is the node called ${node}? Check NODENAME in ${(facts.layout ?? packageLayout).environmentFile}. If epmd was restarted meanwhile, restart the node.`,
+      `Is the node called ${node}? Check NODENAME in ${(facts.layout ?? packageLayout).environmentFile}. If epmd was restarted meanwhile, restart the node:\n${restartSteps(node)}`,
     ),
   ];
 }

@@ -46,18 +46,19 @@ async function describeMemory({ node: { api }, overview }: AnsweringNode, node: 
   const largest = queues
     .filter((queue) => queue.node === node && sizeOf(queue) >= 1e6)
     .toSorted((a, b) => sizeOf(b) - sizeOf(a))
-    .slice(0, 3)
-    .map(
-      (queue) =>
-        `${queueName(queue.vhost, queue.name)} (${megabytes(sizeOf(queue), Math.round)}, length ${formatNumber(queue.messages ?? 0)})`,
-    );
+    .slice(0, 3);
+  const sizes = largest.map(
+    (queue) =>
+      `${queueName(queue.vhost, queue.name)} (${megabytes(sizeOf(queue), Math.round)}, length ${formatNumber(queue.messages ?? 0)})`,
+  );
   const [holder] = queues
     .filter((queue) => queue.node === node && heldBytes(queue) >= 1e7)
     .toSorted((a, b) => heldBytes(b) - heldBytes(a));
   return [
     ...(parts.length === 0 ? [] : [`The largest parts of the memory of ${node}: ${parts.join(', ')}`]),
     ...(parts.some((part) => part.startsWith('reserved_unallocated ')) ? [unallocated] : []),
-    ...(largest.length === 0 ? [] : [`The largest queues on ${node}: ${largest.join(', ')}`]),
+    ...(largest.length === 0 ? [] : [`The largest queues on ${node}: ${sizes.join(', ')}`]),
+    ...(largest.some(({ messages }) => messages) ? ['Let consumers shorten the long ones.'] : []),
     ...(holder === undefined ? [] : await describeHolders(api, holder)),
     `Each queue, connection and channel takes memory, even if idle. In the cluster: ${counts.join(', ')}`,
   ];

@@ -4,7 +4,7 @@ import { getEffectiveConfiguration } from '../../api/nodes.ts';
 import { isTcp, type Listener, listenerPlace } from '../../api/overview.ts';
 import { listenersViaTool } from '../../cluster/discovery.ts';
 import { CheckFailed, NotFound } from '../../errors.ts';
-import { commandToType } from '../../text/advice.ts';
+import { commandToType, lines, restartSteps } from '../../text/advice.ts';
 import { settingsOfTerms } from '../../versions/config-settings.ts';
 import { eachNode } from '../facts/node-queries.ts';
 import type { AnsweringNode, Snapshot } from '../facts/snapshot.ts';
@@ -37,7 +37,11 @@ const findingOf = (node: string, listener: Listener): HealthFinding => ({
   node,
   ...(isTcp(listener) && { value: listener.port }),
   problem: `does not listen on ${listenerPlace(listener)} (${listener.protocol}), although it is configured to`,
-  advice: `Restart the node to reopen the ${isTcp(listener) ? 'port' : 'socket'}. To find the cause: ${commandToType('log_tail', [], { node })}`,
+  advice: lines(
+    `To find the cause: ${commandToType('log_tail', [], { node })}`,
+    `Restart the node to reopen the ${isTcp(listener) ? 'port' : 'socket'}:`,
+    restartSteps(node),
+  ),
 });
 
 /**

@@ -4,7 +4,7 @@ import type { ThresholdName } from '../../config/health-thresholds.ts';
 import { CheckFailed, NotOverHttp } from '../../errors.ts';
 import type { Alarm } from '../../status/cluster-status.ts';
 import { getAlarms } from '../../status/node-check.ts';
-import { commandToType, containerOfNode, lines } from '../../text/advice.ts';
+import { commandToType, containerOfNode, lines, restartSteps } from '../../text/advice.ts';
 import { askNodeToolOrThrow, eachNode, type NamedNode } from '../facts/node-queries.ts';
 import { membersOf, rowOf, type Snapshot, whyUnreported } from '../facts/snapshot.ts';
 import {
@@ -65,20 +65,20 @@ const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<Heal
     problem: 'has a memory alarm: publishers are blocked in the whole cluster',
     advice: lines(
       `See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
-      `Shorten long queues, close unused connections and queues, or raise the limit if the machine has room: ${commandToType('set_vm_memory_high_watermark', ['FRACTION'], { node })}`,
+      `Close unused connections and queues, or raise the limit if the machine has room: ${commandToType('set_vm_memory_high_watermark', ['FRACTION'], { node })}`,
     ),
   }),
   disk: (node) => ({
     problem: 'has a disk alarm: publishers are blocked in the whole cluster',
     advice: lines(
-      'Free up space on its data disk: consume or purge long queues, delete old logs, or enlarge the disk.',
+      'Free up space on its data disk, or enlarge the disk.',
       `Lowering the limit only buys time, because publishers then fill the disk further: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
       'Do not delete files in its data directory: that damages the queues.',
     ),
   }),
   file_descriptors: (node) => ({
     problem: 'has no file descriptors left: it accepts no new connections',
-    advice: `Close connections, or raise ${descriptorLimit(node)} and restart the node.`,
+    advice: `Close connections, or raise ${descriptorLimit(node)} and restart the node:\n${restartSteps(node)}`,
   }),
 };
 

@@ -108,7 +108,9 @@ function changeQueues(vhost: VhostSurvey, change: Change, version: string, deliv
       ([key]) => !change.unset.includes(key) && !(losesReplicas && quorumOnly.test(key)),
     );
     const args = { ...Object.fromEntries(rest), ...set };
-    return types.from === types.to && haveSameArguments(queue.arguments, args) ? [] : [{ queue, types, args }];
+    return types.from === types.to && haveSameArguments(queue.arguments, withType(args, types.to, version))
+      ? []
+      : [{ queue, types, args }];
   });
   const possible = differing.filter(({ queue, types }) => refusalOf(queue, types.to) === undefined);
   const converted = new Map(

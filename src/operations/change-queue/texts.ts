@@ -5,7 +5,7 @@ import type { Settings } from '../../queues/quorum/settings.ts';
 import { entranceOf } from '../../queues/rules/entrance.ts';
 import { copyLines, lockOutText, messagesText } from '../../runs/migration/plan/report.ts';
 import { firstLines } from '../../runs/migration/plan/shorten.ts';
-import { haveSameArguments, typesOf, withoutType } from '../../runs/migration/plan/targets.ts';
+import { hasUndefinedType, haveSameArguments, typesOf, withoutType } from '../../runs/migration/plan/targets.ts';
 import type { PlannedQueue, VhostPlan } from '../../runs/migration/plan/vhost-plan.ts';
 import { migrationTexts } from '../../runs/migration/texts.ts';
 import type { RunTexts } from '../../runs/progress/run-texts.ts';
@@ -51,7 +51,7 @@ function queueLines(queue: PlannedQueue): readonly string[] {
     `  ${title.padEnd(10)} ${before === after ? `${before} (unchanged)` : `${before} → ${after}`}`;
   return [
     `Queue ${queue.name}, with ${messagesText(queue.messages)}`,
-    row('type', from, to),
+    row('type', hasUndefinedType(queue.oldArguments) ? 'undefined' : from, to),
     row('arguments', settingsText(withoutType(queue.oldArguments)), settingsText(withoutType(queue.arguments))),
     row('policy', policyText(queue.before), policyText(queue.after)),
   ];
@@ -78,6 +78,7 @@ function asPolicyKeys(queue: PlannedQueue): Settings | undefined {
     /^x-(max-length(-bytes)?|message-ttl|expires|delivery-limit)$/.test(key)
       ? Number(wanted[key]) < Number(old[key] ?? Number.POSITIVE_INFINITY)
       : /^x-(dead-letter-.*|overflow)$/.test(key) && !(key in old);
-  if (typesOf(queue).from !== typesOf(queue).to || !changed.every(fits)) return undefined;
+  if (typesOf(queue).from !== typesOf(queue).to || hasUndefinedType(queue.oldArguments) || !changed.every(fits))
+    return undefined;
   return Object.fromEntries(changed.map((key) => [key.slice(2), wanted[key]]));
 }

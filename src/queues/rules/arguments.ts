@@ -38,11 +38,13 @@ const typedValue = (value: unknown): string =>
 
 /** Reads the broker's refusal `inequivalent arg`. Undefined unless change-queue can give the queue what was declared. */
 export function refusedArgument(cause: string) {
-  const [, key = '', queue, vhost, received, current = ''] =
-    /inequivalent arg '(x-.*?)' for queue '(.*)' in vhost '(.*?)': received (?:none|(?:the value )?'(.*?)'(?: of type '\w+')?) but current is (.*)/s.exec(
+  const [, key = '', queue, vhost, received, current] =
+    /inequivalent arg '(x-.*?)' for queue '(.*)' in vhost '(.*?)': received (?:none|(?:the value )?'(.*?)'(?: of type '\w+')?) but current is (?:(?:the value )?'(.*?)'(?: of type '\w+')?$)?/s.exec(
       cause,
     ) ?? [];
   if (queue === undefined || vhost === undefined) return undefined;
-  if (key !== 'x-queue-type') return { vhost, queue, key, value: received };
-  return /stream/.test(`${received} ${current}`) ? undefined : { vhost, queue, key, value: received ?? 'classic' };
+  if (key !== 'x-queue-type') return { vhost, queue, key, value: received, current };
+  return /stream/.test(`${received} ${current}`)
+    ? undefined
+    : { vhost, queue, key, value: received ?? 'classic', current: current ?? 'classic' };
 }

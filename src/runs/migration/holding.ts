@@ -41,6 +41,7 @@ import { keptQueues } from './plan/kept-queues.ts';
 import { holdingQueuesOf, limitingPolicies } from './plan/operator-policies.ts';
 import { isTemporary, type Migration, temporaryName, temporaryPrefix } from './plan/record.ts';
 import {
+  hasUndefinedType,
   isKept,
   isLeased,
   isPlaceholder,
@@ -140,7 +141,12 @@ async function renewLease(run: MigrationRun, queue: PlannedQueue): Promise<void>
   const planned = record.done.includes('replace') ? queue.arguments : oldDeclaration(queue, version);
   if (!found && !isKept(queue) && record.counted === undefined)
     run.warn(`queue ${queue.name} has expired with any messages that it had, so it is declared again`);
-  await declarePlanned(run, queue, found ? withType({ ...found.arguments }, typeOfQueue(found), version) : planned);
+  const args = { ...found?.arguments };
+  await declarePlanned(
+    run,
+    queue,
+    !found ? planned : hasUndefinedType(args) ? args : withType(args, typeOfQueue(found), version),
+  );
 }
 
 /** Only a consumer or a fetch renews the lease of a quorum queue. One with a single active consumer refuses a fetch. */

@@ -27,7 +27,10 @@ export const inForm = (
     const [found, { from, to }] = [present.get(queue.name), typesOf(queue)];
     if (found === undefined || isKept(queue) || isPlaceholder(found)) return false;
     if (typeOfQueue(found) !== (form === 'old' ? from : to)) return false;
-    return from !== to || haveSameArguments(found.arguments, form === 'old' ? queue.oldArguments : queue.arguments);
+    if (from !== to) return true;
+    if (haveSameArguments(found.arguments, queue.arguments)) return form === 'new';
+    // An old queue that a run has declared again has a real type.
+    return form === 'old' && sameArguments(withoutType(found.arguments ?? {}), withoutType(queue.oldArguments));
   });
 
 /** The argument of an empty queue that only occupies a name. */
@@ -35,9 +38,12 @@ export const placeholderMark = 'x-rabbitctl-placeholder';
 
 export const isPlaceholder = (queue: Queue | undefined): boolean => queue?.arguments?.[placeholderMark] === true;
 
-/** Ignores the type, which only some versions add to the arguments. */
+/** Ignores the type, which only some versions add to the arguments, unless it is a word that refuses clients. */
 export const haveSameArguments = (one: Settings = {}, other: Settings = {}): boolean =>
-  sameArguments(withoutType(one), withoutType(other));
+  sameArguments(withoutType(one), withoutType(other)) && hasUndefinedType(one) === hasUndefinedType(other);
+
+/** A classic queue inherits this word from a virtual host that has imported it as its default queue type. */
+export const hasUndefinedType = (args: Settings): boolean => args['x-queue-type'] === 'undefined';
 
 export const withoutType = ({ 'x-queue-type': _, ...args }: Settings): Settings => args;
 
