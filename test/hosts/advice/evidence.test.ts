@@ -68,9 +68,9 @@ withLab('trixie', 'the evidence in a log', (lab) => {
     await host().run(['mkdir', '-p', '/etc/rabbitmq/conf.d']);
     await write(seed, JSON.stringify(definitions));
     await write(settings, `${key} = ${seed}\n`);
-    const tried = await awaitText(['check-config'], 'does not boot');
+    const tried = await awaitText(['-n', host().node, 'check-config'], 'does not boot');
     const dryRun = `echo '${JSON.stringify(definitions)}' | rabbitctl import_definitions - --dry-run || true`;
-    expect(await typeLine(lab(), dryRun)).toMatch(/"(slow|two)".* refused/);
+    expect(await typeLine(lab(), dryRun)).toMatch(/(slow|two) in \/ would be refused/);
     expect(await service('restart')).toMatchObject({ code: 1 });
     await service('stop');
     for (const text of [tried, await awaitText(['doctor'], 'BOOT FAILED')]) {
