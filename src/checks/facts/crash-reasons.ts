@@ -18,13 +18,19 @@ export interface CrashReason {
 export function crashReasons(log: string): readonly CrashReason[] {
   // Secrets are hidden first: a single line of a key, or half a URI, is no longer recognisable.
   const lines = hideInLog(withoutClientEntries(log), []).split('\n').map(parseLine);
+  const ofImports = new Set<string | undefined>();
   return lines
     .flatMap((line, index): readonly CrashReason[] => {
       const start = startOfReason(line, lines[index - 1]);
       if (start === undefined) return [];
       const term = innermost(joinLines(start.rest, line, lines.slice(index + 1, index + 30)));
-      const words = start.kind === 'boot' ? importErrorInWords(term) : undefined;
-      if (words) return [{ kind: start.kind, time: line.time, text: shorten(words), isOfImport: true }];
+      const words = importErrorInWords(term);
+      if (words && start.kind === 'boot') {
+        ofImports.add(words);
+        return [{ kind: start.kind, time: line.time, text: shorten(words), isOfImport: true }];
+      }
+      // The process that has booted crashes with the same term.
+      if (ofImports.has(words)) return [];
       return saysNothing.test(term) ? [] : [{ kind: start.kind, time: line.time, text: shorten(term) }];
     })
     .concat(logEntries(log).flatMap(clientError))

@@ -59,7 +59,8 @@ withLab('trixie', 'the evidence in a log', (lab) => {
   test.each([
     ['load_definitions', { queues: [queue] }, "invalid arg 'x-message-ttl' for queue 'slow' in vhost '/'"],
     ['management.load_definitions', { policies: [policy] }, 'policy two in virtual host /: max-lenght'],
-  ])('a boot that fails in %s names the file and the object', async (key, definitions, object) => {
+  ])('a boot that fails in %s names the file and the object', async (key, objects, object) => {
+    const definitions = { vhosts: [{ name: '/' }], ...objects };
     const service = (action: string) => host().run(['systemctl', action, 'rabbitmq-server']);
     onTestFinished(async () => {
       await host().run(['rm', '-f', seed, settings]);
