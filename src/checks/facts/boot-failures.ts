@@ -19,7 +19,9 @@ export function refusedImport(log: string, configured: readonly string[] = []): 
   const boots = crashReasons(log).filter(({ kind }) => kind === 'boot');
   const latest = boots.filter(({ time }) => time === boots.at(-1)?.time);
   const [, logged, steps = ''] = lastImport.exec(log) ?? [];
-  const error = latest.find(({ isOfImport }) => isOfImport) ?? (logged === undefined ? undefined : latest[0]);
+  // Any other error is of the import only if nothing else was logged meanwhile.
+  const isInImport = logged !== undefined && !/^(?!.*(?:[Ii]mport|\[(?:error|warning|debug)\])).+/m.test(steps);
+  const error = latest.find(({ isOfImport }) => isOfImport) ?? (isInImport ? latest[0] : undefined);
   if (error === undefined) return undefined;
   const inDirectory = /failed_to_import_definitions,[^"]{0,200}"(.+?)"/.exec(log)?.[1];
   const file = logged ?? inDirectory ?? (configured.join(' and ') || 'FILE');
@@ -31,9 +33,8 @@ export function refusedImport(log: string, configured: readonly string[] = []): 
   return `it imports ${file === 'FILE' ? 'a file of definitions' : file} at boot (load_definitions), and ${refused}; ${remedy}. On a running node of this version, import_definitions --dry-run explains each object of a file that would be refused`;
 }
 
-/** Nothing but the import lies between the name of the file and the failure. */
 const lastImport =
-  /Applying definitions from file at '(.+)'\n((?:(?!.*Applying definitions)(?=.*(?:[Ii]mport|\[(?:error|warning|debug)\])).*\n){0,50}?).*BOOT FAILED/;
+  /Applying definitions from file at '(.+)'\n((?:(?!.*(?:Applying definitions|Ready to start client)).*\n){0,3000}?).*BOOT FAILED/;
 
 /** Returns the log of the latest boot attempt and, if that has not failed yet, the log since the failure before it. */
 export function latestAttempts(log: string): readonly string[] {

@@ -96,6 +96,8 @@ it('names the file of a failed import, and not one that was imported', () => {
   expect(failing(mirroring)).toMatch(
     /imports \/d\/2 .*\(policy two in virtual host \/: ha-mode are not .*--boot-file \/d\/2 /,
   );
+  expect(failing(mirroring, `${at('info')}Adding vhost 'shop'\n`)).toMatch(/imports \/d\/2 /);
+  expect(failing('{error,odd}', `${at('info')}Starting a plugin\n`)).toBeUndefined();
   expect(failing('{error,odd}')).toMatch(/imports \/d\/2 .*refuses one of its policies \(odd\); correct that file/);
   expect(failing('eaddrinuse', '[info] Ready to start client connection listeners\n')).toMatch(/^a port/);
 });

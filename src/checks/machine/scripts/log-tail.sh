@@ -27,10 +27,11 @@ select_lines() {
 }
 
 # One crash can fill hundreds of lines, and its reason comes first. So earlier errors count if the last 60 lines have
-# one, or if a new attempt has displaced it.
+# one, or if a new attempt or the shutdown after a failed boot has displaced it.
 end_of_log() {
   earlier=0
   if tail -n 60 "$1" | grep -q '\[error\]' || is_boot_loop; then earlier=1; fi
+  if tail -n 3001 "$1" | grep -aE '> (BOOT FAILED|Server startup complete)' | tail -n 1 | grep -q FAILED; then earlier=1; fi
   tail -n 3001 "$1" | with_dates | select_lines 60 "$earlier"
 }
 
