@@ -5,7 +5,16 @@ import { globalFlags } from '../../src/cli/flags/global.ts';
 import { emptyConfig } from '../../src/config/config-file.ts';
 import { emptyLayer } from '../../src/config/layer.ts';
 import { resolveSettings } from '../../src/config/settings.ts';
-import { commandHere, commandOnMachine, commandToType, lines, setAdviceRoute } from '../../src/text/advice.ts';
+import {
+  commandHere,
+  commandOnMachine,
+  commandToType,
+  forgetContainers,
+  lines,
+  noteContainer,
+  restartSteps,
+  setAdviceRoute,
+} from '../../src/text/advice.ts';
 
 afterEach(() => setAdviceRoute());
 
@@ -79,4 +88,15 @@ describe('the cluster in a suggested command', () => {
       'rabbitctl --url http://localhost:15673 -n rabbit@mq3 ping',
     );
   });
+});
+
+it('restarts a pod only after a check of the majorities', ({ onTestFinished }) => {
+  onTestFinished(forgetContainers);
+  const engine = { noun: 'pod', scheduler: 'Kubernetes', execWords: () => [], remedies: () => ({ stopped: [] }) };
+  const pod = { name: 'mq-0', cli: ['kubectl'], machine: { name: 'this machine' }, engine };
+  noteContainer('rabbit@mq-0', pod);
+  expect(restartSteps('rabbit@mq-0')).toMatch(/check_if_node_is_quorum_critical\n.*passes.*: kubectl delete pod mq-0$/);
+  const { scheduler: _, ...docker } = engine;
+  noteContainer('rabbit@mq1', { ...pod, engine: docker });
+  expect(restartSteps('rabbit@mq1')).toMatch(/stop-node rabbit@mq1\n.*start-node rabbit@mq1$/);
 });

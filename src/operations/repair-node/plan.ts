@@ -163,6 +163,7 @@ async function planRebuild(
         'majority',
         [
           ...rebuildBlockers(queues, member.name, isAll),
+          ...(!isAll && differences.length === 0 ? [unsteady(member.name)] : []),
           ...(members.length === 0 && leftOver.length > 0 ? [withoutPeer(member.name)] : []),
         ],
         'every queue has a majority without this node',
@@ -178,6 +179,14 @@ async function planRebuild(
   const replicas = [...queues.map(objectKey), ...[...coordinator, ...leftOver].map(replicaKey)];
   return withBaseline({ verdicts, plan: { ...plan, details, replicas } }, baseline);
 }
+
+/** A run without replicas to replace would report a repair that it has not made. */
+const unsteady = (node: string): RunFinding => ({
+  level: 'blocker',
+  node,
+  problem: 'had faulty replicas a moment ago, but a second look found none to replace',
+  advice: `They have caught up, or their leader crashes again and again. To see which: ${commandToType('doctor')}`,
+});
 
 const withoutPeer = (node: string): RunFinding => ({
   level: 'blocker',

@@ -134,6 +134,29 @@ withLab('trixie', 'served certificates and a full disk', (lab) => {
     await closed;
   });
 
+  test('advises no purge for an empty quorum queue that holds the disk', async ({ onTestFinished }) => {
+    const { username, password } = lab();
+    onTestFinished(async () => void (await toolSays(host, 'set_disk_free_limit', '50000000')));
+    const connection = await connect({ hostname: host.address, username, password });
+    const channel = await connection.createConfirmChannel();
+    await channel.assertQueue('drained', { arguments: { 'x-queue-type': 'quorum' } });
+    for (let sent = 0; sent < 50; sent++) channel.sendToQueue('drained', Buffer.alloc(100_000));
+    await channel.waitForConfirms();
+    for (let got = 0; got < 50; got++) await channel.get('drained', { noAck: true });
+    await connection.close();
+    await toolSays(host, 'eval', 'ra_log_wal:force_roll_over(ra_log_wal).');
+    await toolSays(host, 'set_disk_free_limit', '900000GB');
+    const advice = await until('the size of the empty queue', async () => {
+      const { advice } = await health('alarms');
+      return /drained takes 5.* with 0 messages/.test(advice) && advice;
+    });
+    expect(advice).not.toContain('or purge');
+    const kilobytes = async () => Number.parseInt(await sh('du -sk /var/lib/rabbitmq/mnesia/*/quorum'), 10);
+    const before = await kilobytes();
+    await run(...(/delete_queue.*/.exec(advice)?.[0] ?? '').split(' '));
+    await until('the space to be free', async () => before - (await kilobytes()) > 4000);
+  });
+
   test('doctor fails beside a virtual host that is down', async ({ onTestFinished }) => {
     // The broker periodically restarts virtual hosts that are down.
     const reconcile = (isOn: boolean) =>

@@ -10,7 +10,7 @@ import { outputOf } from '../states.ts';
 import { adviceFollower, health } from './follow.ts';
 
 withLab('trixie', 'the advice about versions, runs and machines', (lab) => {
-  const { run, start, follow, followOnMachine, expectGone } = adviceFollower(lab);
+  const { awaitText, run, start, follow, followOnMachine, expectGone } = adviceFollower(lab);
   const host = (index: number) => lab().hosts[index] as LabHost;
   const sh = async (line: string) => outputOf(line, await host(2).run(['sh', '-ec', line]));
   const doctor = () => ['doctor', host(2).node];
@@ -67,7 +67,7 @@ withLab('trixie', 'the advice about versions, runs and machines', (lab) => {
       sh(`sed -i '/^Package: rabbitmq-server$/,/^$/s/^Version: ${from}/Version: ${to}/' /var/lib/dpkg/status`);
     await rewrite(lab().version, '4.0.4');
     onTestFinished(async () => void (await rewrite('4.0.4', lab().version)));
-    await follow('rolling-upgrade status', ['doctor']);
+    await awaitText(['doctor'], `rolling-upgrade --to ${lab().version}`);
   });
 
   test('a cookie that other users can read', async () => {
