@@ -60,7 +60,7 @@ export const healthChecks = {
   unroutable: ['a note, or by threshold', 'Messages that clients of AMQP 0-9-1 or STOMP publish reach no queue.'],
   dropped: [
     'a note, or by threshold',
-    'A queue loses messages, as to a length limit, a TTL, a purge or rejecting consumers, and no dead letter queue gets them; a loss below about 8 s of its traffic is not seen, nor are rejections of less than a fifth without a dead letter exchange.',
+    'A queue loses messages, as to a length limit, a TTL, a purge or rejecting consumers, and no dead letter queue gets them; a loss below about 8 s of its traffic is not seen.',
   ],
   unconsumed: [
     'a note, or by threshold',

@@ -79,7 +79,8 @@ export function runHealth(context: HealthContext): Result {
       const onQueue = flags.nagios ? undefined : unreplicated.visit;
       const check = () => takeHealth(cluster, { ...options, diagnoses: !flags.nagios, onQueue, onListed });
       const checked = await (flags.probe ? (await import('./probe/probe.ts')).checkAndProbe(context, check) : check());
-      const report = flags.nagios || options.apiOnly ? checked : await withEvidence(cluster, checked);
+      const readsLogs = !flags.nagios && !options.apiOnly && !options.skip.includes('clock');
+      const report = readsLogs ? await withEvidence(cluster, checked) : checked;
       const noted = unreplicated.addNote(report, options.skip);
       const withNotes = async () => ({ ...report, notes: await notesOf(cluster, noted, options, listed) });
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));

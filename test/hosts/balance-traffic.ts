@@ -63,7 +63,7 @@ export async function openTraffic(login: Options.Connect) {
       await declare(`auto-${type}`, args);
       await consume(`auto-${type}`, () => {}, { noAck: true });
       await declare(`picky-${type}`, { ...args, 'x-message-ttl': 600_000 });
-      await consume(`picky-${type}`, rejectsEvery(6));
+      await consume(`picky-${type}`, rejectsEvery(100));
       await declare(`single-${type}`, { ...args, ...single });
       await fill(`single-${type}`, 50);
       for (const _ of [1, 2]) await consume(`single-${type}`, after(20_000));

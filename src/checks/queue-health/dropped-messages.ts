@@ -28,8 +28,6 @@ const { taken } = flowCounters;
 export const dropColumns = [...taken, 'publish', 'publish_details', 'redeliver'].map((name) => `message_stats.${name}`);
 
 const seconds = 300;
-/** An application that rejects less than this share of its messages, and names no place for them, means to. */
-const usualRejects = 0.2;
 
 /** Whether the totals of a queue have a remainder that a limit explains, or that may be growing now. */
 export function mayDrop(queue: Queue, version: string): boolean {
@@ -99,8 +97,9 @@ export async function judgeDropped(api: ManagementApi, all: readonly Queue[], sc
   const sorted = all
     .flatMap((queue) => {
       const { exchange, routingKey } = routeOf(queue);
-      // The list already shows that the dead letters of this queue have their target.
-      if (exchange === '' && routingKey !== queue.name && names.get(queue.vhost)?.has(routingKey)) return [];
+      // The default exchange takes a dead letter to a listed queue, or to the one that its own key names.
+      const isListed = routingKey !== queue.name && names.get(queue.vhost)?.has(routingKey);
+      if (exchange === '' && (routingKey === undefined || isListed)) return [];
       const [isUnkept, loss] = [exchange === undefined, presentLoss(queue)];
       return { queue, rank: [hasLimit(queue), isUnkept && loss > 0, isUnkept, loss].map(Number) };
     })
@@ -147,40 +146,38 @@ function limitAdvice({ queue, causes }: Loss): string {
 
 async function measureLoss(api: ManagementApi, queue: Queue, version: string): Promise<readonly Loss[]> {
   const route = await followDeadLetters(api, queue);
-  // The default exchange takes a message to the queue that its own key names, which nothing shows.
-  if (route.outcome === 'queue' || (route.outcome === 'depends' && route.queues.length === 0)) return [];
+  if (route.outcome === 'queue') return [];
   const recent = await readRecent(api, queue, seconds);
   const causes = causesOfDrops(queue, version);
-  const meant = route.exchange === null && !causes.some(isDeliveryLimit) ? occasionalRejects(recent) : 0;
-  const gone = Math.min(unaccounted(recent, growthOf), unaccounted(queue, totalOf)) - meant;
+  const gone = Math.min(unaccounted(recent, growthOf), unaccounted(queue, totalOf));
   if (gone <= lagOf(queue) || (causes.length === 0 && !keepsLosing(recent))) return [];
   const targets = route.outcome === 'depends' ? route.queues : [];
   if (targets.length > limit.most) throw new CheckFailed('its dead letters can reach too many queues to count them');
   const samples = await Promise.all(targets.map((name) => readRecent(api, { ...queue, name }, seconds)));
   const count = samples.reduce((rest, target) => rest - mostArrivals(target, version), gone);
+  // If only the key for the default exchange lacks a route, all bindings of the queue have one.
+  if (!Number.isFinite(count) && String(route.unrouted) !== queue.name)
+    throw new CheckFailed('its dead letters may lack a route, and their targets do not show how many arrive');
   return count > lagOf(queue) ? [{ queue, count, causes, route }] : [];
 }
 
 const isDeliveryLimit = (cause: string): boolean => cause.startsWith('delivery-limit');
-
-/** The server counts no rejections. They are the deliveries that were not taken, did not come back, and are not held. */
-function occasionalRejects(recent: Queue): number {
-  const grown = (name: string) => growthOf(recent.message_stats, name);
-  const delivered = grown('deliver_get') - grown('redeliver');
-  const rejected = taken.reduce((rest, name) => rest - grown(name), delivered);
-  const count = Math.max(0, rejected - growthOf(recent, 'messages_unacknowledged'));
-  return count < usualRejects * delivered ? count : 0;
-}
 
 /** A dead letter does not count as published, so it shows as a surplus of its target, unless that can pass it on unseen. */
 function mostArrivals(target: Queue, version: string): number {
   const lengths = samplesOf(target, 'messages');
   const isBrief = limitOf('message-ttl', target.arguments, asRecord(target.effective_policy_definition)) < 30_000;
   const mayRemove = causesOfDrops(target, version).length > 0 && lengths.some(({ sample }) => sample > 0);
-  if (isBrief || mayRemove || routeOf(target).exchange !== undefined || hasUncountedConsumers(target))
-    return Number.POSITIVE_INFINITY;
+  const passesOn = isBrief || mayRemove || routeOf(target).exchange !== undefined;
+  if (passesOn || hasUncountedConsumers(target) || lengths.length < 2) return Number.POSITIVE_INFINITY;
   // Step by step, because a purge would hide earlier arrivals.
-  return lengths.slice(1).reduce((sum, _, at) => sum + Math.max(0, -unaccounted(target, growthIn(at, at + 1))), 0);
+  return lengths.slice(1).reduce((sum, _, at) => {
+    const growth = growthIn(at, at + 1);
+    const grown = (name: string) => growth(target.message_stats, name);
+    // Its consumers may reject what they get.
+    const delivered = grown('deliver_get') - grown('redeliver') + growth(target, 'messages') - grown('publish');
+    return sum + Math.max(0, -unaccounted(target, growth), delivered);
+  }, 0);
 }
 
 /** Measures between two samples, which are counted from the newest. */

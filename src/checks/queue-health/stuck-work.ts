@@ -36,10 +36,10 @@ export async function judgeStuck(member: AnsweringNode, snapshot: Snapshot, read
 
 const lengthOf = ({ messages = 0 }: Queue): number => messages;
 
-/** Messages wait, none move, and a consumer holds none. */
+/** Messages wait, none move, and a consumer may hold none. */
 export const mayBeUnserved = (queue: Queue): boolean =>
   (queue.messages_ready ?? 0) > 0 &&
-  (queue.messages_unacknowledged ?? 0) < (queue.consumers ?? 0) &&
+  (queue.consumers ?? 0) > (queue.messages_unacknowledged ? 1 : 0) &&
   !rateOf(queue.message_stats, 'deliver_get') &&
   !rateOf(queue.message_stats, 'ack');
 

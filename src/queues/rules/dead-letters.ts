@@ -52,7 +52,8 @@ export async function followDeadLetters(
   const isSure = (key: string | undefined) => reached(key, mustMatch).some(isOther);
   const keys = routingKey !== undefined || isSure(undefined) ? [routingKey] : await keysInto(api, vhost, name);
   const queues = [...new Set(keys.flatMap((key) => reached(key)))];
-  const unrouted = keys.filter((key) => reached(key).length === 0);
+  // Beside a binding that passes any key, the name of the queue is an unlikely key.
+  const unrouted = keys.filter((key) => reached(key).length === 0 && !(key === name && keys.includes(undefined)));
   if (queues.length === 0) return ending('no-queue', [], unrouted);
   if (!queues.some(isOther)) return ending('cycle', queues);
   return ending(keys.every(isSure) ? 'queue' : 'depends', queues, unrouted);
