@@ -65,7 +65,7 @@ export function withWarnings(
       const elsewhere = explaining(symptom);
       const errors = errorsOfQueues(symptom.objects ?? [], allGroups, now);
       const say = (cause: string | false, ...more: readonly string[]) =>
-        warning(symptom.check, lines(problem, cause, ...errors), lines(...more));
+        warning(symptom.check, lines(problem, cause, ...errors.texts), lines(...more));
       if (about.length > 0) {
         const item = say(lines('The log of this node says:', ...groupLines(about, now)), ...meanings(about), ...advice);
         // While a member is away, the logs of the others have only its consequences.
@@ -93,7 +93,7 @@ export function withWarnings(
           ),
         ];
       const gap = groups === undefined ? ', but did not read the log' : '';
-      return [say(errors.length === 0 && `doctor found no known pattern that explains this${gap}.`, ...advice)];
+      return [say(!errors.namesQueue && `doctor found no known pattern that explains this${gap}.`, ...advice)];
     });
     const ofClients = (groups ?? []).filter(({ isOfClient }) => isOfClient);
     const rest = (groups ?? []).filter(

@@ -59,7 +59,10 @@ function userAdvice(user: string, state: PresentState | undefined, tag?: string)
   const list = `List the users: ${commandToType('list_users')}`;
   const change = `Or set its password, which locks out clients with the old one: ${commandToType('change_password', [user])}`;
   if (state === 'user_exists')
-    return lines(`The user ${who} exists, so the password was wrong: correct the client.`, change);
+    return lines(
+      `The user ${who} exists now. If the client is still refused, its password is wrong: correct the client.`,
+      change,
+    );
   if (state === undefined)
     return lines(`The password is wrong, or ${who} does not exist: correct the client. ${list}`, change);
   return lines(

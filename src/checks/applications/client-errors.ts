@@ -11,12 +11,12 @@ import { type Finding, joinNames, type Subject } from '../finding.ts';
 import { howOften, type LogGroup, readLogGroups } from './log-groups.ts';
 import { listLogFiles } from './read-refusals.ts';
 
-/** Lists each kind once. It warns only of the last hour, and not of what also happens to sound clients. */
+/** Lists each kind once. It warns only of the last hour, and not of what also happens to sound clients or HTTP requests. */
 export function judgeClientErrors(node: string, errors: readonly LogGroup[], now: number): readonly DoctorItem[] {
   if (errors.length === 0) return [];
   const urgent = errors.filter(
-    ({ isOrdinary, count, last, entries }) =>
-      !isOrdinary && last > now - 3_600_000 && (count >= 3 || entries[0]?.channel !== undefined),
+    ({ isOrdinary, isOfRestart, count, last, entries }) =>
+      !isOrdinary && !isOfRestart && last > now - 3_600_000 && (count >= 3 || entries[0]?.channel?.host !== undefined),
   );
   const all = [...new Set([...urgent, ...errors])].map(({ entries }) => entries);
   const problem = lines('each kind in the log, with its latest entry', ...errorLines(all, now, 50));
@@ -27,7 +27,7 @@ export function judgeClientErrors(node: string, errors: readonly LogGroup[], now
 
 /**
  * Returns the lines about the errors that name one of these queues. The error of a consumer names only its connection,
- * and ends that consumer. So those of the whole virtual host count.
+ * and ends that consumer. So those of the whole virtual host count, for a day.
  */
 export function errorsOfQueues(objects: readonly Subject[], groups: readonly LogGroup[], now: number) {
   const queues = objects.filter(({ kind }) => kind === 'queue');
@@ -42,12 +42,16 @@ export function errorsOfQueues(objects: readonly Subject[], groups: readonly Log
   const queueIn = (whole: string) => /queue '.*?' in vhost '.*?'/s.exec(whole)?.[0];
   const naming = kinds(({ whole }) => names.has(queueIn(whole) ?? ''));
   const ofConsumers = kinds(
-    ({ whole, channel }) =>
-      !!channel && vhosts.has(channel.vhost) && consumes.test(channel.operation) && !queueIn(whole),
+    ({ whole, channel, time }) =>
+      time > now - 86_400_000 &&
+      !!channel &&
+      vhosts.has(channel.vhost) &&
+      consumes.test(channel.operation) &&
+      !queueIn(whole),
   );
   const section = (heading: string, some: readonly Entries[]) =>
     some.length === 0 ? [] : [heading, ...errorLines(some, now, 5).map((line) => `  ${line}`)];
-  return [
+  const texts = [
     ...section(`These errors in the log name ${names.size === 1 ? 'the queue' : 'one of the queues'}:`, naming),
     ...section(
       'Consumers in the same virtual host have lost their channel. The log does not say of which queue:',
@@ -55,6 +59,7 @@ export function errorsOfQueues(objects: readonly Subject[], groups: readonly Log
     ),
     ...remedies([...naming, ...ofConsumers]),
   ];
+  return { texts, namesQueue: naming.length > 0 };
 }
 
 /** `none` is a consumer timeout. */
@@ -75,7 +80,7 @@ export async function withChannelErrors<Found extends Finding<string> & { readon
   const logs = await askEach(nodes, (node) => readLogGroups(node, files?.get(node.name) ?? [], now));
   return found.map((one) => ({
     ...one,
-    advice: lines(...errorsOfQueues(one.objects ?? [], logs.found, now), one.advice),
+    advice: lines(...errorsOfQueues(one.objects ?? [], logs.found, now).texts, one.advice),
   }));
 }
 

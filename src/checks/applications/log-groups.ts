@@ -25,6 +25,8 @@ export interface LogGroup {
   readonly isOfClient: boolean;
   /** Healthy brokers log it too. */
   readonly isOrdinary: boolean;
+  /** All its entries came while a member restarted, or before this node's last boot. */
+  readonly isOfRestart: boolean;
 }
 
 /** Reads the groups of a node's log, the latest first. Throws like `readClientLog`. */
@@ -61,6 +63,7 @@ export function groupWarnings(lines: readonly string[], zone: string, now: numbe
         isAboutClient: same.some((one) => one.isAboutClient),
         isOfClient,
         isOrdinary,
+        isOfRestart: same.every(isInRestart),
       })),
     )
     .toSorted((one, other) => other.last - one.last);
@@ -96,8 +99,8 @@ function parseLine(line: string, zone: string, ahead: number) {
   const crash = crashReasons(prefixed).find(({ kind }) => kind === 'crash');
   const text = crash ? `crash: ${crash.text}` : onOneLine(whole);
   const parsed = parseEntry(`${entry.time} [${entry.level}] <0.0.0> ${whole.replaceAll('\n', '\x1f')}`, zone);
-  const { vhost } = parsed?.connection ?? {};
-  const operation = /^operation (\S+) caused a /.exec(parsed?.text ?? '')?.[1];
+  const { vhost, host } = parsed?.connection ?? {};
+  const operation = /^operation (?!none caused a connection)(\S+) caused a /.exec(parsed?.text ?? '')?.[1];
   return [
     {
       count: Number(count),
@@ -112,7 +115,7 @@ function parseLine(line: string, zone: string, ahead: number) {
       /** The text without the heading that names the client. */
       cause: parsed?.connection ? onOneLine(parsed.text) : text,
       /** Set if a request of AMQP 0-9-1 has ended the channel. */
-      channel: vhost !== undefined && operation !== undefined ? { vhost, operation } : undefined,
+      channel: vhost !== undefined && operation !== undefined ? { vhost, operation, host } : undefined,
     },
   ];
 }

@@ -54,7 +54,7 @@ function questionAbout(refusal: Refusal): string | undefined {
     `case rabbit_vhost:exists(${erlangText(vhost)}) of false -> mended; true -> ${question} end`;
   if (isClosedVhost(refusal))
     return inVhost(
-      `case catch rabbit_auth_backend_internal:list_user_vhost_permissions(${erlangText(user)}, ${erlangText(vhost)}) of [_] -> mended; _ -> ${userQuestion(user)} end`,
+      `${onlyInternal}, case catch rabbit_auth_backend_internal:list_user_vhost_permissions(${erlangText(user)}, ${erlangText(vhost)}) of [_] -> mended; _ -> ${userQuestion(user)} end`,
     );
   const missing = missingObject(refusal);
   if (missing !== undefined)
@@ -70,9 +70,11 @@ function questionAbout(refusal: Refusal): string | undefined {
     end, Now = ${refused.value === undefined ? 'none' : erlangText(refused.value)}, mended end`;
 }
 
-/** Another backend, such as LDAP, may know a user that the node's own database lacks. */
+/** Another backend, such as LDAP, may decide otherwise than the node's own database. */
+const onlyInternal = '{ok, [rabbit_auth_backend_internal]} = application:get_env(rabbit, auth_backends)';
+
 const userQuestion = (user: string): string =>
-  `Name = ${erlangText(user)}, {ok, [rabbit_auth_backend_internal]} = application:get_env(rabbit, auth_backends),
+  `Name = ${erlangText(user)}, ${onlyInternal},
   IsDefault = rabbit_data_coercion:to_binary(application:get_env(rabbit, default_user, <<>>)) =:= Name,
   case {rabbit_auth_backend_internal:lookup_user(Name), IsDefault andalso (catch rabbit_definitions:has_configured_definitions_to_load())} of
     {{ok, _}, _} -> user_exists; {{error, not_found}, true} -> no_default_user; {{error, not_found}, _} -> no_user

@@ -22,7 +22,9 @@ export function refusedImport(log: string, configured: readonly string[] = []): 
   // Any other error is of the import only if nothing else was logged meanwhile.
   const isInImport = logged !== undefined && !/^(?!.*(?:[Ii]mport|\[(?:error|warning|debug)\])).+/m.test(steps);
   const error = latest.find(({ isOfImport }) => isOfImport) ?? (isInImport ? latest[0] : undefined);
-  if (error === undefined) return undefined;
+  // Other steps of a boot can fail with a plain text too.
+  const isEvident = logged !== undefined || configured.length > 0 || importWords.test(log);
+  if (error === undefined || !isEvident) return undefined;
   const inDirectory = /failed_to_import_definitions,[^"]{0,200}"(.+?)"/.exec(log)?.[1];
   const file = logged ?? inDirectory ?? (configured.join(' and ') || 'FILE');
   const objects = [...steps.matchAll(/Importing \w+ \d+ ([a-z ]+)/g)].at(-1)?.[1];
@@ -32,6 +34,8 @@ export function refusedImport(log: string, configured: readonly string[] = []): 
     : 'correct that file on every node';
   return `it imports ${file === 'FILE' ? 'a file of definitions' : file} at boot (load_definitions), and ${refused}; ${remedy}. On a running node of this version, import_definitions --dry-run explains each object of a file that would be refused`;
 }
+
+const importWords = /Validation failed|not_json|invalid_definitions_file|failed_to_import|vhost_limit_exceeded/;
 
 const lastImport =
   /Applying definitions from file at '(.+)'\n((?:(?!.*(?:Applying definitions|Ready to start client)).*\n){0,3000}?).*BOOT FAILED/;

@@ -8,6 +8,8 @@ export function importErrorInWords(term: string): string | undefined {
   if (error === 'not_json') return 'the file is not valid JSON';
   if (error === 'invalid_definitions_file')
     return 'some of its queues, exchanges or bindings name no virtual host, as in the export of one virtual host';
+  if (error.startsWith('{vhost_limit_exceeded,'))
+    return 'its queues exceed max-queues of their virtual host, so raise that limit or remove queues';
   if (!error.startsWith('<<"')) return undefined;
   // The broker prints its message as a term, and the log prints that as a term again.
   const decoded = hideInLog(decodeReason(decodeReason(error.replace(/\/utf8(?=>>)/g, ''))), []);

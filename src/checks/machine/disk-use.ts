@@ -44,7 +44,9 @@ async function describeDiskUse({ name, node }: NamedNode): Promise<readonly stri
   const { code, stdout } = await node.tool('rabbitmqctl', ['eval', question], { quiet: true, deadline: 45_000 });
   const [, data, wal, unmeasured] = /^total (\d+|unknown) (\d+) (\d+)$/m.exec(stdout) ?? [];
   if (data === undefined) throw new CheckFailed(`the node gave no sizes (code ${code})`);
-  const queues = [...stdout.matchAll(/^queue (.*)$/gm)].flatMap(([, line = '']) => describeQueue(name, line));
+  const queues = [...stdout.matchAll(/^queue (.*)$/gm)].flatMap(([, line = '']) =>
+    describeQueue(name, line, Number(data)),
+  );
   const shared = Number(wal) < 1e6 ? '' : `, including ${megabytes(wal)} in the write-ahead log of all quorum queues`;
   const none = queues.length === 0 && unmeasured === '0' ? ' No single queue takes 1 MB.' : '';
   const gaps = unmeasured === '0' ? '' : ` ${counted(Number(unmeasured), 'queue')} could not be measured.`;
@@ -54,7 +56,7 @@ async function describeDiskUse({ name, node }: NamedNode): Promise<readonly stri
   ];
 }
 
-function describeQueue(node: string, line: string): readonly string[] {
+function describeQueue(node: string, line: string, allBytes: number): readonly string[] {
   const [type, vhost, name, bytes, messages, unacknowledged, seconds, tag, channel] = line.split(' ');
   const queue = queueName(decode(vhost), decode(name));
   const count = messages === 'unknown' ? 'an unknown number of messages' : counted(Number(messages), 'message');
@@ -67,8 +69,10 @@ function describeQueue(node: string, line: string): readonly string[] {
     return [
       summary,
       '  Its Raft log still has consumed messages, until RabbitMQ truncates it after further traffic. A purge frees nothing.',
-      `  Deleting the queue frees the space now, but cancels its consumers, and you must declare it and its bindings again: ${commandToType('delete_queue', [decode(name)], { vhost: decode(vhost) })}`,
-    ];
+      // The alarm blocks publishers, so a busy queue is empty too.
+      Number(bytes) >= allBytes / 10 &&
+        `  Deleting the queue frees the space now, but cancels its consumers, and you must declare it and its bindings again. Stop its publishers first, or their new messages are lost: ${commandToType('delete_queue', [decode(name)], { vhost: decode(vhost) })}`,
+    ].filter((line) => line !== false);
   if (channel === undefined)
     return isHeld
       ? [summary, `  Find the consumers of ${queue}: ${commandToType('list_consumers', [], { vhost: decode(vhost) })}`]

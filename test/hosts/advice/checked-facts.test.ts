@@ -47,7 +47,7 @@ withLab('3.13', 'advice is checked against the facts', (lab) => {
 
   test('a user that exists is not said to be missing', async () => {
     await refuse(/403/, { password: 'wrong' });
-    expect(await awaitText(['doctor'], 'exists, so the password was wrong')).not.toContain('add_user');
+    expect(await awaitText(['doctor'], 'still refused, its password is wrong')).not.toContain('add_user');
   });
 
   test('the queue type "undefined"', async () => {
