@@ -78,6 +78,35 @@ it('says that a long queue without consumers may be a delay queue', async () => 
   expect(long).toMatch(/^No consumer is subscribed to q, .* start it\. .* add no consumer .*$/);
 });
 
+describe('messages that wait beside a consumer', () => {
+  const consumer = { ack_required: true, channel_details: { name: 'one', connection_name: connection } };
+  const levelsWith = async (more: object, answers: Answers = {}) => {
+    const queue = { messages: 82, messages_ready: 82, messages_ready_details: series(() => 82), ...more };
+    const channels = { 'GET channels': [{ name: 'one', consumer_count: 1, messages_unacknowledged: 0 }] };
+    const all = { ...answersFor({ held: () => 0 }, queue), ...channels, ...answers };
+    const { findings } = await healthOf([{ answers: all }], { apiOnly: true });
+    return findings.map(({ check, level }) => `${level} ${check}`);
+  };
+
+  it.each([
+    ['is free', {}],
+    ['is not active, like all others', { consumer_details: [{ ...consumer, active: false }] }],
+  ])('are a warning, also where notes are not shown, if it %s', async (_, more) => {
+    expect(await levelsWith(more)).toEqual(['warning unaccounted']);
+  });
+
+  it.each<[string, object, Answers?]>([
+    ['they came a moment ago', { messages_ready_details: series((at) => (at < 6 ? 0 : 82)) }],
+    ['the list is newer than the samples, and has fewer', { messages_ready: 60 }],
+    ['the list is newer than the samples, and has deliveries', { message_stats: { deliver_get: 5 } }],
+    ['the client gives credit', { consumer_details: [{ ...consumer, arguments: { 'x-credit': {} } }] }],
+    ['its channel has not reported it', {}, { 'GET channels': [{ name: 'one', consumer_count: 0 }] }],
+    ['its socket is full', {}, { 'GET connections': [{ name: connection, user: 'shop', send_pend: 9000 }] }],
+  ])('are no finding if %s', async (_, more, answers) => {
+    expect(await levelsWith(more, answers)).toEqual([]);
+  });
+});
+
 describe('a stalled queue', () => {
   it('gets no advice to limit it where notes are not shown', async () => {
     expect((await judged(answersFor({}), { diagnoses: false })).long).toMatch(
