@@ -103,7 +103,7 @@ function joinLines(start: string, { prefix }: Line, following: readonly Line[]):
   return joined;
 }
 
-const nextField = /^ +(?:in function|in call from|\w+:(?: |$)|\S+\/\d+)/;
+const nextField = /^ +(?:in function|in call from|\w+:(?: |$)|[^\s"]+\/\d+)/;
 
 /** Each supervisor and application wraps the reason of its child, and appends its own arguments. */
 function innermost(reason: string): string {

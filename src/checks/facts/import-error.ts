@@ -25,16 +25,16 @@ export function importErrorInWords(term: string): string | undefined {
   return visible(place === undefined ? words : `${objectAt(place, said)}: ${words}`).trim();
 }
 
-/** The broker joins the virtual host, the component of a parameter, and the name with slashes. */
+/** Later versions label the virtual host, the component of a parameter, and the name. Earlier ones join them with slashes. */
 function objectAt(place: string, said: string): string {
   const unknown = /^component (\S+) not found/.exec(said)?.[1];
   const components = `shovel|federation-upstream(?:-set)?|vhost-limits|operator_policy${unknown ? `|${RegExp.escape(unknown)}` : ''}`;
   const forms = [
-    `vhost: (?<vhost>.*?),? (?:component: (?<kind>\\S+?),? )?key: `,
+    'vhost: "(?<vhost>.*?)" (?:/ component: "(?<kind>.*?)" / )?key: "',
     `(?<vhost>.+)/(?<kind>${components})/`,
     '(?<vhost>.+)/',
   ];
-  const found = forms.map((form) => new RegExp(`^${form}(?<name>.+)$`, 's').exec(place)?.groups).find(Boolean);
+  const found = forms.map((form) => new RegExp(`^${form}(?<name>.+?)"?$`, 's').exec(place)?.groups).find(Boolean);
   const { vhost = '/', kind, name = place } = found ?? {};
   return `${kind === undefined ? 'policy' : `${kind} parameter`} ${shownName(name)} in virtual host ${shownName(vhost)}`;
 }

@@ -67,7 +67,7 @@ it('keeps a reason during the next attempt, and forgets it after a successful bo
 
 const at = (level: string) => `2030-01-10 10:00:00.000000+00:00 [${level}] <0.1.0> `;
 
-/** These terms are from the logs of 4.0.5. */
+/** These terms are as 4.0.5 and 4.3.6 log them. */
 const mirroring = String.raw`{error,<<"<<\"Validation failed\\n\\n[{&lt;&lt;\\\"ha-mode\\\"&gt;&gt;,&lt;&lt;\\\"all\\\"&gt;&gt;}] are not recognised policy settings\\n (//two)\">>">>}`;
 
 it.each([
@@ -79,10 +79,26 @@ it.each([
   [`{error,<<"precondition_failed: unknown exchange type 'x-odd'">>}`, "unknown exchange type 'x-odd'"],
   [String.raw`{error,<<"{no_such_user,<<\"nobody\">>}">>}`, 'no such user "nobody"'],
   [String.raw`{error,<<"{not_base64,<<\"hunter2!\">>}">>}`, 'the password hash of a user is not in Base64'],
+  [
+    String.raw`{error,<<"Validation failed\n\nmax-queues is odd\n (vhost: \"/\" / component: \"vhost-limits\" / key: \"limits\")">>}`,
+    'vhost-limits parameter limits in virtual host /: max-queues is odd',
+  ],
   ['{error,not_json}', 'the file is not valid JSON'],
 ])('puts a refused import into words, and takes the file from the settings: %#', (term, words) => {
   expect(refusedImport(`BOOT FAILED\n===\nError during startup: ${term}\n`, ['/seed.json'])).toContain(
     `it imports /seed.json at boot (load_definitions), and refuses its content (${words});`,
+  );
+});
+
+it('reads the refusal of a file in a directory, as 4.3.6 logs it', () => {
+  const entry = String.raw`BOOT FAILED
+===========
+Error during startup: {error,
+    {failed_to_import_definitions,
+        "/etc/defs/1.json",
+        <<"Validation failed\n\n[{<<\"odd\">>,<<\"äll\"/utf8>>}] are not recognised policy settings\n (vhost: \"/\" key: \"two\")"/utf8>>}}`;
+  expect(reasonInLog(entry.replace(/^/gm, at('error')))).toContain(
+    'it imports /etc/defs/1.json at boot (load_definitions), and refuses its content (policy two in virtual host /: odd are not',
   );
 });
 
