@@ -62,7 +62,7 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
   });
 
   test('names a queue that loses messages although it has no limit', async () => {
-    expect(await awaitText(report, 'no limit of the queue explains it')).toMatch(/5 minutes: rejecting \([^)]*\)$/m);
+    expect(await awaitText(report, 'no limit of the queue explains it')).toMatch(/got them: rejecting \([^)]*\)$/m);
   });
 
   test('doctor says that it found no known pattern', async () => {

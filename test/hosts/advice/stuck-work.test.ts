@@ -66,7 +66,8 @@ for (const suite of ['3.13', 'forky'])
     });
 
     test('a looping queue gets a dead letter exchange', async () => {
-      await follow('set_policy --apply-to', report, { fill: { EXCHANGE: 'amq.fanout' } });
+      // The queues whose consumers reject everything get the same advice.
+      await follow('set_policy --apply-to', [...report, '--dropped', 'off'], { fill: { EXCHANGE: 'amq.fanout' } });
       expect(await run('list_policies')).toMatch(/poison-\w+-dead-letters/);
     });
 
