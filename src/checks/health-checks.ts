@@ -52,7 +52,10 @@ export const healthChecks = {
     'warning',
     'A queue, a replica or a member of a Raft group is declared and does not run, or runs and is not declared; this check needs the node tool.',
   ],
-  'queue-length': ['by threshold', 'A queue or stream has many messages.'],
+  'queue-length': [
+    'by threshold',
+    'A queue has many messages; a stream keeps its messages by design, and does not count.',
+  ],
   unacknowledged: ['by threshold', 'A queue has many unacknowledged messages.'],
   unroutable: ['a note, or by threshold', 'Messages that clients of AMQP 0-9-1 or STOMP publish reach no queue.'],
   dropped: [
@@ -65,7 +68,7 @@ export const healthChecks = {
   ],
   unaccounted: [
     'warning',
-    'For 30 s, a queue has held messages that are neither ready nor with a consumer, such as dead letters that reach no queue.',
+    'A queue has delivered nothing for a minute although messages wait and a consumer is free, or has held messages for 30 s that are neither ready nor with a consumer, such as dead letters that reach no queue.',
   ],
   full: [
     'warning',

@@ -3,10 +3,12 @@ import { getFullOverview, getOverview, type Overview, statisticsModeOf } from '.
 import { getQueueCounts, type Queue, withCurrentPlacement } from '../api/queues.ts';
 import { expectList, expectObject, messageRate, rateOf } from '../api/shapes.ts';
 import type { Binding } from '../api/topology.ts';
+import { withChannelErrors } from '../checks/applications/client-errors.ts';
 import { queueWithoutStatistics, statisticsOff, whyNoRates } from '../checks/facts/missing-data.ts';
 import { isOutOfService, type ScannedQueue } from '../checks/facts/queue-scan.ts';
 import { type AnsweringNode, withApi } from '../checks/facts/snapshot.ts';
 import { checkQueue } from '../checks/queue-health/queues.ts';
+import { stuckChecks } from '../checks/queue-health/stuck-texts.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireVisibility } from '../cluster/visibility.ts';
 import type { Settings } from '../config/settings.ts';
@@ -14,15 +16,16 @@ import { asUnknown, CheckFailed, NotFound, type ReportGap } from '../errors.ts';
 import { configuredOptions } from '../health/run-health.ts';
 import { skippedChecks } from '../health/take-health.ts';
 import { typeOfQueue } from '../queues/quorum/convert.ts';
+import { followDeadLetters } from '../queues/rules/dead-letters.ts';
 import { getDefinition } from '../queues/rules/delivery-limit.ts';
 import { readVhostPolicies } from '../queues/rules/policy.ts';
 import { countColumns, statesOf } from '../queues/withheld-messages.ts';
 import { hasFeature } from '../versions/capabilities.ts';
 import { fetchMembers, numberOf } from '../watch/requests.ts';
 import { describeConsumers } from './consumers.ts';
-import { followDeadLetters } from './dead-letters.ts';
 import { Gaps } from './gaps.ts';
-import { explainSettings } from './queue-settings.ts';
+import { explainSettings, type Setting } from './queue-settings.ts';
+import { findSlowConsumers } from './slow-consumers.ts';
 
 /** The JSON of `describe-queue`. Null means unknown, and `unknown` has the reasons. */
 export type QueueDescription = NonNullable<Awaited<ReturnType<typeof describeQueue>>>;
@@ -31,13 +34,14 @@ interface DescribeContext {
   readonly cluster: Cluster;
   readonly settings: Settings;
   readonly reportGap: ReportGap;
+  readonly mayReachNode: boolean;
   /** Asks the queue itself. Undefined if no node can be asked. */
   countConsumers(queue: Queue): Promise<number | undefined>;
 }
 
 /** Reads all about one queue. Undefined if it does not exist. Throws the API errors of its lookup. */
 export async function describeQueue(context: DescribeContext, vhost: string, name: string) {
-  const { cluster, settings: options } = context;
+  const { cluster } = context;
   const record = await getDefinition(cluster.api, vhost, name).catch(async (error: unknown) => {
     if (!(error instanceof NotFound)) throw error;
     await requireVisibility(cluster.api, vhost);
@@ -70,9 +74,9 @@ export async function describeQueue(context: DescribeContext, vhost: string, nam
   const scanned = { queue, hasStatistics };
   const explained = policies && explainSettings(queue, policies, version, gaps);
   const [deadLetters, consumers, health] = await Promise.all([
-    explained && gaps.read('dead letters', () => followDeadLetters(api, queue, explained.settings, policies.policies)),
+    explained && gaps.read('dead letters', () => describeDeadLetters(api, queue, explained.settings)),
     hasStatistics ? describeConsumers(api, queue, gaps) : undefined,
-    members && gaps.read('health', () => askHealth(cluster, options, overview, members, scanned)),
+    members && gaps.read('health', () => askHealth(context, overview, members, scanned)),
   ]);
   const count = (key: string) => (isOutOfService(queue) ? null : numberOf(queue[key]));
   const withheld = countColumns.some((key) => count(key) === null) ? undefined : statesOf(queue, sampled.statistics);
@@ -107,6 +111,15 @@ export async function describeQueue(context: DescribeContext, vhost: string, nam
     health: health ?? null,
     unknown: gaps.all,
   };
+}
+
+/** The settings are more current than the policy in the statistics. */
+async function describeDeadLetters(api: ManagementApi, queue: Queue, settings: readonly Setting[]) {
+  const [exchange, routingKey] = ['dead-letter-exchange', 'dead-letter-routing-key'].map(
+    (key) => settings.find((one) => one.key === key)?.value as string | undefined,
+  );
+  const { unrouted: _, ...route } = await followDeadLetters(api, queue, { exchange, routingKey });
+  return route;
 }
 
 interface Statistics {
@@ -223,8 +236,7 @@ function replicasOf({ type, members, online, slave_nodes: mirrors, synchronised_
 
 /** Runs the checks that `health` has for each queue, with the thresholds of the config file. */
 async function askHealth(
-  cluster: Cluster,
-  settings: Settings,
+  { cluster, settings, mayReachNode }: DescribeContext,
   overview: Overview | undefined,
   view: AnsweringNode['view'],
   scanned: ScannedQueue,
@@ -235,14 +247,20 @@ async function askHealth(
   const options = configuredOptions(settings);
   const snapshot = { cluster, limits: options.limits, nodes: [member], apiOnly: true, hasNotes: true };
   const { found, notes = [], notChecked } = await checkQueue(member, snapshot, scanned);
+  const isStuck = [...found, ...notes].some(({ check }) => stuckChecks.some((one) => one === check));
+  const slow = await findSlowConsumers(cluster.api, scanned.hasStatistics && !isStuck ? [scanned.queue] : []);
   const isWanted = ({ check }: { readonly check: string }) => !skippedChecks(options).includes(check);
+  const logging = mayReachNode ? view.flatMap(({ name, running }) => (name && running ? name : [])) : [];
+  const findings = await withChannelErrors([...found, ...notes].filter(isWanted), () => cluster.named(logging));
   return {
-    findings: [...found, ...notes].filter(isWanted).map(({ check, level, problem, advice }) => ({
+    findings: [...findings, ...slow.found.filter(isWanted)].map(({ check, level, problem, advice }) => ({
       check,
       level: level === 'ok' ? 'note' : level,
       message: problem,
       advice,
     })),
-    not_checked: notChecked.filter(isWanted).map(({ check, reason }) => ({ check, reason })),
+    not_checked: [...notChecked, ...slow.gap.notChecked]
+      .filter(isWanted)
+      .map(({ check, reason }) => ({ check, reason })),
   };
 }

@@ -1,5 +1,6 @@
 import { visible } from '../../format/visible.ts';
 import { hideInLog } from '../../text/hide-secrets.ts';
+import { importErrorInWords } from './import-error.ts';
 import { isAboutClient, type LogEntry, logEntries, withoutClientEntries } from './log-entries.ts';
 
 export interface CrashReason {
@@ -9,18 +10,28 @@ export interface CrashReason {
   readonly time: string;
   /** One line without secrets, stack traces or the wrappers of supervisors: `wal_checksum_validation_failure`. */
   readonly text: string;
+  /** The boot has failed as an import of definitions does. */
+  readonly isOfImport?: true;
 }
 
 /** Takes the reason out of each Erlang crash report, failed boot and error in a broker's output, oldest first. */
 export function crashReasons(log: string): readonly CrashReason[] {
   // Secrets are hidden first: a single line of a key, or half a URI, is no longer recognisable.
   const lines = hideInLog(withoutClientEntries(log), []).split('\n').map(parseLine);
+  const ofImports = new Set<string | undefined>();
   return lines
     .flatMap((line, index): readonly CrashReason[] => {
       const start = startOfReason(line, lines[index - 1]);
       if (start === undefined) return [];
-      const text = shorten(innermost(joinLines(start.rest, line, lines.slice(index + 1, index + 30))));
-      return saysNothing.test(text) ? [] : [{ kind: start.kind, time: line.time, text }];
+      const term = innermost(joinLines(start.rest, line, lines.slice(index + 1, index + 30)));
+      const words = importErrorInWords(term);
+      if (words && start.kind === 'boot') {
+        ofImports.add(words);
+        return [{ kind: start.kind, time: line.time, text: shorten(words), isOfImport: true }];
+      }
+      // The process that has booted crashes with the same term.
+      if (ofImports.has(words)) return [];
+      return saysNothing.test(term) ? [] : [{ kind: start.kind, time: line.time, text: shorten(term) }];
     })
     .concat(logEntries(log).flatMap(clientError))
     .toSorted((one, other) => one.time.localeCompare(other.time));
@@ -92,7 +103,7 @@ function joinLines(start: string, { prefix }: Line, following: readonly Line[]):
   return joined;
 }
 
-const nextField = /^ +(?:in function|in call from|\w+:(?: |$)|\S+\/\d+)/;
+const nextField = /^ +(?:in function|in call from|\w+:(?: |$)|[^\s"]+\/\d+)/;
 
 /** Each supervisor and application wraps the reason of its child, and appends its own arguments. */
 function innermost(reason: string): string {
