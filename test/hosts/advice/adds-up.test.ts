@@ -14,6 +14,7 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
   const evaluate = (code: string) => run('-n', lab().hosts[0]?.node ?? '', 'eval', code);
   let link: ChannelModel;
   let timer: NodeJS.Timeout;
+  let polled: Promise<unknown> | undefined;
 
   beforeAll(async () => {
     await run('set_permissions', lab().username, '.*', '.*', '.*');
@@ -41,7 +42,8 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
     let turn = 0;
     timer = setInterval(() => {
       for (const name of Object.keys(queues)) channel.sendToQueue(name, Buffer.from('x'));
-      if (++turn % 5 === 0) for (const name of ['full-classic', 'full-quorum']) void channel.get(name, { noAck: true });
+      if (++turn % 5 === 0)
+        polled = Promise.all(['full-classic', 'full-quorum'].map((name) => channel.get(name, { noAck: true })));
     }, 100);
   });
   afterAll(async () => {
@@ -84,6 +86,7 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
     ['log.file = false\nlog.journald = true'],
   ])('groups a warning that nobody knows, and finds refusals, with %j', async (settings) => {
     clearInterval(timer);
+    await polled;
     await link.close().catch((error: Error) => expect(error.message).toMatch(/closed/i));
     await shell(`mkdir -p /etc/rabbitmq/conf.d; echo '${settings}' >/etc/rabbitmq/conf.d/90-log.conf`);
     await shell('systemctl restart rabbitmq-server; sleep 6');
