@@ -3,6 +3,7 @@ import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { option, text, vhost } from '../cli/flags/input.ts';
 import { jsonOption } from '../cli/flags/topology.ts';
 import type { Result } from '../format/result.ts';
+import { mayReachNode } from '../lists/unseen-consumers.ts';
 import type { exchangeDescription } from '../output/answers/queues.ts';
 import { asReport, reportResult } from '../output/report.ts';
 import { RouteReader } from '../queues/rules/route-reader.ts';
@@ -31,7 +32,7 @@ export default class DescribeExchange extends BaseCommand<typeof DescribeExchang
   ];
 
   async run(): Promise<Result> {
-    const { cluster, args, flags, outputFormat, colour } = this.context;
+    const { cluster, settings, args, flags, outputFormat, colour, signal, reportGap } = this.context;
     const exchange = args.exchange === 'amq.default' ? '' : args.exchange;
     const headers = flags.headers && parseObjectArgument(flags.headers, 'headers');
     const message = { exchange, routingKey: flags['routing-key'] ?? '', headers: headers ?? {} };
@@ -41,8 +42,15 @@ export default class DescribeExchange extends BaseCommand<typeof DescribeExchang
       reader.existing(exchange),
       import('../describe/exchange.ts'),
     ]);
+    const context = {
+      cluster,
+      signal,
+      reportGap,
+      mayReachNode: mayReachNode(settings),
+      timeout: settings.timeout.value,
+    };
     const hasMessage = flags['routing-key'] !== undefined || headers !== undefined;
-    const described = await describeExchange(this.context, reader, found, hasMessage ? message : undefined);
+    const described = await describeExchange(context, reader, found, hasMessage ? message : undefined);
     if (outputFormat !== 'text') return reportResult<typeof exchangeDescription>(asReport(described));
     const { exchangeText } = await import('../describe/exchange-text.ts');
     return (await import('../describe/screen.ts')).screenResult(exchangeText(described, colour.stdout));

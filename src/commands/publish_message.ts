@@ -14,6 +14,7 @@ import { isServerError } from '../cluster/fallback.ts';
 import { Gaps } from '../describe/gaps.ts';
 import { CheckFailed, DataError, NotPermitted, UsageError } from '../errors.ts';
 import { nothing, type Result } from '../format/result.ts';
+import { mayReachNode } from '../lists/unseen-consumers.ts';
 import type { previewedMessage } from '../output/answers/queues.ts';
 import { asReport, reportResult } from '../output/report.ts';
 import type { Loss } from '../queues/loss.ts';
@@ -152,13 +153,20 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
   }
 
   async #showRoute(): Promise<Result> {
-    const { flags, outputFormat, colour, reportGap } = this.context;
+    const { cluster, settings, flags, outputFormat, colour, signal, reportGap } = this.context;
     const message = this.#message();
     const [{ vhost }, { exchange }] = [flags, message];
     checkEnvelope(message);
     await this.#routes().existing(exchange);
+    const context = {
+      cluster,
+      signal,
+      reportGap,
+      mayReachNode: mayReachNode(settings),
+      timeout: settings.timeout.value,
+    };
     const { describeRoute, unknownRoute } = await import('../describe/route.ts');
-    const route = await describeRoute(this.context, this.#routes(), message);
+    const route = await describeRoute(context, this.#routes(), message);
     if (route.outcome === 'unknown') new Gaps(reportGap).fail(...unknownRoute);
     if (outputFormat !== 'text') return reportResult<typeof previewedMessage>(asReport({ vhost, exchange, route }));
     const { routeText } = await import('../describe/route-text.ts');

@@ -1,8 +1,7 @@
 import { listQueues } from '../api/queues.ts';
 import type { Binding } from '../api/topology.ts';
-import type { Context } from '../cli/declaration/context.ts';
-import { asUnknown, type CliError, TimedOut, Unavailable } from '../errors.ts';
-import { mayReachNode } from '../lists/unseen-consumers.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { asUnknown, type CliError, type ReportGap, TimedOut, Unavailable } from '../errors.ts';
 import { RouteReader } from '../queues/rules/route-reader.ts';
 import { type Envelope, matchesMessage } from '../queues/rules/routes.ts';
 import { endsOf, queuesAlong, type Step, traceRoute } from '../queues/rules/trace-route.ts';
@@ -12,7 +11,14 @@ import { askRouter, whyNotAsked } from './router.ts';
 /** The JSON of a route, in `describe-exchange` and `publish_message --dry-run`. */
 export type Route = Awaited<ReturnType<typeof describeRoute>>;
 
-export type RouteContext = Pick<Context<unknown, unknown>, 'cluster' | 'signal' | 'reportGap' | 'settings'>;
+export interface RouteContext {
+  readonly cluster: Cluster;
+  readonly signal: AbortSignal;
+  readonly reportGap: ReportGap;
+  readonly mayReachNode: boolean;
+  /** In seconds. */
+  readonly timeout: number | undefined;
+}
 
 /** Why a route with the outcome `unknown` is a partial answer. */
 export const unknownRoute = ['the whole route', 'a part of it cannot be predicted'] as const;
@@ -48,11 +54,10 @@ export async function describeRoute(context: RouteContext, reader: RouteReader, 
 }
 
 async function checkedByRouter(context: RouteContext, reader: RouteReader, message: Envelope) {
-  const { cluster, signal, settings } = context;
-  const timeout = settings.timeout.value ?? 10;
+  const { cluster, signal, timeout = 10 } = context;
   const predicted = await traceRoute(reader, message);
   const unasked = (reason: string) => ({ steps: predicted, router: { node: null, not_asked_because: reason } });
-  const obstacle = whyNotAsked(predicted) ?? (mayReachNode(settings) ? undefined : 'that needs SSH to a node');
+  const obstacle = whyNotAsked(predicted) ?? (context.mayReachNode ? undefined : 'that needs SSH to a node');
   if (obstacle !== undefined) return unasked(obstacle);
   const node = await cluster.answering();
   const routed = await askRouter(node, reader.vhost, message, { timeout, signal }).catch((error: CliError) => {

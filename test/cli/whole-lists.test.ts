@@ -133,7 +133,7 @@ it('a missing virtual host is an empty list through a link', async () => {
   expect(await ask({}, 'list_queues -s -p shpo')).toMatchObject({ code: 0, stdout: '', stderr: '' });
 });
 
-it('describe-exchange fails after its answer if the route cannot be predicted, but a dry run does not', async () => {
+it('describe-exchange and a dry run fail after their answer if the route cannot be predicted', async () => {
   const answers = {
     'GET exchanges/%2F/x': { name: 'x', type: 'x-random', incoming: [] },
     'GET exchanges/%2F/x/bindings/source': [],
@@ -142,7 +142,7 @@ it('describe-exchange fails after its answer if the route cannot be predicted, b
   };
   const stdout = expect.stringContaining('cannot predict');
   expect(await ask(answers, 'describe-exchange x --routing-key a')).toMatchObject({ code: 69, stdout });
-  expect(await ask(answers, 'publish_message --exchange x --dry-run')).toMatchObject({ code: 0, stdout });
+  expect(await ask(answers, 'publish_message --exchange x --dry-run')).toMatchObject({ code: 69, stdout });
 });
 
 it('describe-queue and list_nodes fail after their answer if a part is hidden', async () => {

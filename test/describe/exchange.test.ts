@@ -45,16 +45,6 @@ test('reads only the exchanges that the message reaches, and a dry run prints th
   }
 });
 
-test.each(['describe-exchange x --routing-key a', 'publish_message --exchange x --dry-run'])(
-  'a route that cannot be predicted is a partial answer: %s',
-  async (line) => {
-    expect(await ask(exchange('x', 'x-random', [toQueue('q'), toQueue('r')]), line)).toMatchObject({
-      code: 69,
-      stderr: expect.stringContaining('cannot be predicted'),
-    });
-  },
-);
-
 test('the alternate exchange gets a message only if none of its keys matches', async () => {
   const answers = {
     ...exchange('x', 'direct', [toQueue('q', 'a')], withAlternate('y')),
