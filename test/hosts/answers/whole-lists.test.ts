@@ -60,7 +60,8 @@ withLab('forky', 'lists that the statistics would falsify', (lab) => {
       expect(await operator.run(...`${command} ${queue} --filter body~match`.split(' '))).toMatchObject({
         code: 69,
         stdout: expect.stringContaining('match 2'),
-        stderr: expect.stringContaining('the search lacks 1 message'),
+        // A quorum queue counts the channel of a basic.get as a consumer.
+        stderr: expect.stringContaining(type === 'quorum' ? 'has 1 consumer' : 'the search lacks 1 message'),
       });
   });
 
