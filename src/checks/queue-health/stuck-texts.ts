@@ -27,7 +27,7 @@ export interface Worker {
 }
 
 export interface Stuck {
-  /** `unaccounted`: the queue does not serve consumers that are free, which nobody can intend. */
+  /** `unaccounted` means that messages wait although a consumer is free. That is always a fault. */
   readonly check: StuckCheck | 'unaccounted';
   /** The queue as the list has it, and with all its fields. */
   readonly queue: Queue;
