@@ -37,6 +37,7 @@ import { findHiddenCause } from './hidden-cause.ts';
 import { withHiddenCause, withIncident, withoutCookieCopy, withoutUpgrade, withReplicas } from './incident-branch.ts';
 import { type HeardLog, hearLog, type Symptom, symptomsTitle, withWarnings } from './logged-warnings.ts';
 import { withMissingLogin } from './missing-access.ts';
+import { withOpenRun } from './open-run.ts';
 import { checkRefusedClients } from './refused-clients.ts';
 import { findSilent, ifMachineSilent, silentBranch } from './silent-branch.ts';
 
@@ -150,7 +151,8 @@ export async function examine(
   const givenUp = facts.filter((one) => isGivenUp(one, facts)).map(({ name }) => name);
   const isAlone = (node: string) => facts.some((one) => one.name === node && ownMembers(one).length === 1);
   const incidents = facts.flatMap(({ name }) => diagnose(name, facts) ?? []);
-  const diagnosed = examined.map((one) =>
+  const members = peers.map(({ name }) => name);
+  const diagnosed = (await withOpenRun(examined, listed?.length ? cluster.api : undefined, members)).map((one) =>
     withIncident(
       withoutUpgrade(withoutCookieCopy(one, givenUp), incidents),
       diagnose(one.node, facts),

@@ -114,11 +114,13 @@ function closedBy(parameter: string, value: unknown, members: readonly string[])
 export const isBlockingAlarm = ({ check, objects }: HealthFinding, runs: Runs): boolean =>
   check === 'alarms' && objects?.[0]?.name === 'disk' && 'blocksPublishers' in runs && runs.blocksPublishers;
 
-/** Changes the advice to point at the current run: the user must not start or revive a node that a run stopped or drained. */
+/** Changes the advice to point at the current run: the user must not start or revive its node, or begin a second upgrade. */
 export function withRunAdvice(finding: HealthFinding, runs: Runs): HealthFinding {
   const { run } = runs;
   if (run && isBlockingAlarm(finding, runs))
     return { ...finding, advice: lines(`${run.command} raises a disk alarm to empty the queues.`, ...nextSteps(run)) };
+  if (finding.check === 'versions' && run?.command === 'rolling-upgrade')
+    return { ...finding, advice: lines(...runLines(run)) };
   if (finding.check !== 'running' && finding.check !== 'maintenance') return finding;
   if ('unknown' in runs && runs.unknown === runsHidden)
     return {

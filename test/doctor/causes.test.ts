@@ -3,7 +3,9 @@ import { failure, firstFailure, warning } from '../../src/checks/doctor-item.ts'
 import { disabledFlags } from '../../src/checks/facts/boot-failures.ts';
 import { applicationStopped } from '../../src/diagnosis/down-texts.ts';
 import { withIncident, withoutUpgrade } from '../../src/doctor/incident-branch.ts';
+import { withOpenRun } from '../../src/doctor/open-run.ts';
 import { judgeTimeouts } from '../../src/doctor/slow-consumers.ts';
+import { startAdvice } from '../../src/text/advice.ts';
 import { fakeApi } from '../commands/fakes.ts';
 
 const node = 'rabbit@mq2';
@@ -26,6 +28,27 @@ test('the peer of a node that lacks a required feature flag is not told to finis
   expect(withoutUpgrade(peer, [stopped])).toEqual(peer);
   const { branches } = withoutUpgrade(peer, [{ ...stopped, cause: 'boot-failure', reason: disabledFlags }]);
   expect(branches[0]?.items[0]?.advice).toMatch(/^Upgrade no other node yet.*\n.*doctor rabbit@mq1$/);
+});
+
+test.each([
+  ['rabbitctl_lock', node, [true, true]],
+  ['rabbitctl_lock', 'rabbit@mq1', [true, false]],
+  ['rabbitctl_via_lock', node, [true, false]],
+  ['another', node, [false, false]],
+])('with %s at %s, the advice to upgrade and to start yields to the run: %j', async (parameter, at, yields) => {
+  const value = { run: 'r', kind: 'upgrade', members: [node], owner: { host: 'desk', pid: 1 }, node: at };
+  const answers = Object.fromEntries(
+    ['rabbitctl_lock', 'rabbitctl_via_lock'].map((name) => [
+      `GET global-parameters/${name}`,
+      name === parameter ? { value } : {},
+    ]),
+  );
+  const items = [
+    warning('version', 'differs', 'upgrade'),
+    failure('service', 'stopped', startAdvice(node, 'Start it')),
+  ];
+  const [revised] = await withOpenRun([{ node, branches: [{ title: '', items }] }], fakeApi(answers), [node]);
+  expect(revised?.branches[0]?.items.map(({ advice }) => advice?.endsWith('rolling-upgrade status'))).toEqual(yields);
 });
 
 const timeout = { vhost: 'shop', queue: 'a.b', user: 'app', limit: 1_800_000, times: [0] };

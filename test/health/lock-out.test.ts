@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runLines } from '../../src/health/current-run.ts';
+import { runLines, withRunAdvice } from '../../src/health/current-run.ts';
 import { findingJson } from '../../src/health/report.ts';
 import { failed, healthOf, three } from '../checks/clusters.ts';
 
@@ -50,6 +50,12 @@ test('shows an upgrade that is paused between its hops, and how to continue it',
   const { run, findings } = await healthWith([way]);
   expect(run && runLines(run).join('\n')).toMatch(/^rolling-upgrade is paused .*rolling-upgrade --take-over resume$/s);
   expect(findings).toEqual([]);
+});
+
+test('different versions lead to the open upgrade, and not to a second one', async () => {
+  const { run } = await healthWith([lock({ kind: 'upgrade', paused: true })]);
+  const finding = { check: 'versions', level: 'warning', problem: 'they differ', advice: 'upgrade' } as const;
+  expect(withRunAdvice(finding, { run, closed: [], blocksPublishers: false }).advice).toMatch(/ resume$/);
 });
 
 test('a damaged record does not pass', async () => {

@@ -59,13 +59,15 @@ export const outputLines: readonly OutputLine[] = [
     '4.3.0',
   ),
   ...lines('tool', 'sole_connection_status', '4.4.0'),
+  // Older versions do not show their authentication backends over HTTP.
+  ...lines('own', 'describe-user guest --exchange amq.topic --routing-key a', '3.10.13'),
   ...lines(
     'own',
     `health; doctor; watch --for 1s; settings; list_clusters; version --client; autocomplete list_q; hash_password secret
     encode "a" phrase; encrypt_conf_value a phrase; generate haproxy; completion bash; get_messages quorum
     list_nodes *; describe-queue quorum; describe-exchange amq.direct --routing-key a
     publish_message --routing-key quorum --dry-run
-    describe-user guest; describe-user guest --exchange amq.topic --routing-key a
+    describe-user guest
     generate client-uris; generate kubernetes; health --every 1s --for 1s
     delete_exchange --pattern ring --dry-run; delete_binding --source ring --pattern . --dry-run
     delete_queue --pattern . --dry-run; purge_queue --pattern ^quorum --dry-run; delete_vhost --pattern . --dry-run

@@ -45,6 +45,7 @@ const values: Readonly<Record<string, string>> = {
 const moreWords: Readonly<Record<string, string>> = {
   'await-queue': 'sealed-queue --consumers 1 --timeout 30',
   'check-upgrade': '--to 4.3.6',
+  'describe-user': '--queue sealed-queue',
   'dump-messages': 'sealed-queue',
   'generate keepalived': '--address 192.0.2.1/24 --interface eth0 --local 192.0.2.2 --peer 192.0.2.3',
   get_messages: '',

@@ -59,6 +59,8 @@ withLab('trixie', 'the advice about restarts and upgrades', (lab) => {
     await started.says('stop: stopping RabbitMQ on');
     started.child.kill('SIGKILL');
     await started.ended;
+    await host(1).run(['systemctl', 'stop', 'rabbitmq-server']);
+    await follow('restart-node status', ['doctor', host(1).node]);
     await follow('restart-node resume --take-over', health(), { confirm, seconds: 120 });
     expect(await runningMembers(host(0))).toEqual([host(0).node, host(1).node]);
     await expectGone('restart-node', health());
