@@ -151,14 +151,16 @@ export async function examine(
   const givenUp = facts.filter((one) => isGivenUp(one, facts)).map(({ name }) => name);
   const isAlone = (node: string) => facts.some((one) => one.name === node && ownMembers(one).length === 1);
   const incidents = facts.flatMap(({ name }) => diagnose(name, facts) ?? []);
-  const members = peers.map(({ name }) => name);
-  const diagnosed = (await withOpenRun(examined, listed?.length ? cluster.api : undefined, members)).map((one) =>
+  const advised = examined.map((one) =>
     withIncident(
       withoutUpgrade(withoutCookieCopy(one, givenUp), incidents),
       diagnose(one.node, facts),
       isAlone(one.node),
     ),
   );
+  const members = peers.map(({ name }) => name);
+  const mayAsk = listed === undefined ? silent.size === 0 : Boolean(listed?.length);
+  const diagnosed = mayAsk ? await withOpenRun(advised, cluster.api, members) : advised;
   const running = targets.filter((node) => inspected.get(node)?.machine.probe?.service === 'active');
   const isSound = (name: string) => diagnosed.some((one) => one.node === name && firstFailure(one) === undefined);
   // Only a node without a failed check lacks an explanation. The others may let the requests of `health` hang.

@@ -119,8 +119,8 @@ export function withRunAdvice(finding: HealthFinding, runs: Runs): HealthFinding
   const { run } = runs;
   if (run && isBlockingAlarm(finding, runs))
     return { ...finding, advice: lines(`${run.command} raises a disk alarm to empty the queues.`, ...nextSteps(run)) };
-  if (finding.check === 'versions' && run?.command === 'rolling-upgrade')
-    return { ...finding, advice: lines(...runLines(run)) };
+  if (finding.check === 'versions' && run !== undefined)
+    return { ...finding, advice: lines(...runLines(run), run.command !== 'rolling-upgrade' && finding.advice) };
   if (finding.check !== 'running' && finding.check !== 'maintenance') return finding;
   if ('unknown' in runs && runs.unknown === runsHidden)
     return {

@@ -5,7 +5,7 @@ import { applicationStopped } from '../../src/diagnosis/down-texts.ts';
 import { withIncident, withoutUpgrade } from '../../src/doctor/incident-branch.ts';
 import { withOpenRun } from '../../src/doctor/open-run.ts';
 import { judgeTimeouts } from '../../src/doctor/slow-consumers.ts';
-import { startAdvice } from '../../src/text/advice.ts';
+import { commandToType, startAdvice } from '../../src/text/advice.ts';
 import { fakeApi } from '../commands/fakes.ts';
 
 const node = 'rabbit@mq2';
@@ -44,11 +44,21 @@ test.each([
     ]),
   );
   const items = [
-    warning('version', 'differs', 'upgrade'),
+    warning('version', 'differs', `Finish it: ${commandToType('rolling-upgrade', [], { to: '4.2.5' })}`),
     failure('service', 'stopped', startAdvice(node, 'Start it')),
   ];
   const [revised] = await withOpenRun([{ node, branches: [{ title: '', items }] }], fakeApi(answers), [node]);
   expect(revised?.branches[0]?.items.map(({ advice }) => advice?.endsWith('rolling-upgrade status'))).toEqual(yields);
+});
+
+test('a lock that cannot be read does not pass for none', async () => {
+  const api = fakeApi({
+    'GET global-parameters/rabbitctl_lock': { value: { members: [node] } },
+    'GET global-parameters/rabbitctl_via_lock': {},
+  });
+  const items = [failure('service', 'stopped', startAdvice(node, 'Start it'))];
+  const [revised] = await withOpenRun([{ node, branches: [{ title: '', items }] }], api, [node]);
+  expect(revised?.branches[0]?.items[0]?.advice).toMatch(/^First check that no run is open: .*\nStart it/);
 });
 
 const timeout = { vhost: 'shop', queue: 'a.b', user: 'app', limit: 1_800_000, times: [0] };

@@ -97,9 +97,9 @@ export async function judgeDropped(api: ManagementApi, all: readonly Queue[], sc
   const sorted = all
     .flatMap((queue) => {
       const { exchange, routingKey } = routeOf(queue);
-      // The default exchange takes a dead letter to a listed queue, or to the one that its own key names.
+      // The default exchange takes these dead letters to a listed queue.
       const isListed = routingKey !== queue.name && names.get(queue.vhost)?.has(routingKey);
-      if (exchange === '' && (routingKey === undefined || isListed)) return [];
+      if (exchange === '' && isListed) return [];
       const [isUnkept, loss] = [exchange === undefined, presentLoss(queue)];
       return { queue, rank: [hasLimit(queue), isUnkept && loss > 0, isUnkept, loss].map(Number) };
     })
@@ -146,7 +146,8 @@ function limitAdvice({ queue, causes }: Loss): string {
 
 async function measureLoss(api: ManagementApi, queue: Queue, version: string): Promise<readonly Loss[]> {
   const route = await followDeadLetters(api, queue);
-  if (route.outcome === 'queue') return [];
+  // Behind a binding, the key of each message names its own target for the default exchange.
+  if (route.outcome === 'queue' || (route.outcome === 'depends' && route.exchange === '')) return [];
   const recent = await readRecent(api, queue, seconds);
   const causes = causesOfDrops(queue, version);
   const gone = Math.min(unaccounted(recent, growthOf), unaccounted(queue, totalOf));

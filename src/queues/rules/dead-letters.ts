@@ -39,7 +39,10 @@ export async function followDeadLetters(
   });
   if (exchange === undefined) return ending('not-configured');
   if (exchange === '') {
-    if (routingKey === undefined) return ending('depends');
+    if (routingKey === undefined)
+      return (await keysInto(api, vhost, name)).every((key) => key === name)
+        ? ending('cycle', [name])
+        : ending('depends');
     if (routingKey === name) return ending('cycle', [name]);
     const exists = routingKey !== '' && (await isFound(getDefinition(api, vhost, routingKey)));
     return exists ? ending('queue', [routingKey]) : ending('no-queue', [], [routingKey || undefined]);

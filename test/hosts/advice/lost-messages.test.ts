@@ -76,6 +76,14 @@ withLab('trixie', 'the advice about messages that get lost', (lab) => {
     await expectGone('message-ttl 100', report);
   });
 
+  test('the default exchange without a routing key leads expired messages back to their queue, and drops them', async () => {
+    await channel.assertQueue('looping', { messageTtl: 150, deadLetterExchange: '' });
+    for (let count = 0; count < 10; count++) channel.sendToQueue('looping', body);
+    await awaitText(report, 'looping (about 10; message-ttl 150; the default exchange leads back to it)');
+    expect(await follow('describe-queue', report)).toContain('looping');
+    await channel.deleteQueue('looping');
+  });
+
   test('a policy applies once its unsupported key is gone', async () => {
     await run('set_policy', 'cap', '^lonely$', '{"max-length":9,"delivery-limit":5}');
     await follow('update_policy --unset', report, { confirm: true });
