@@ -4,18 +4,25 @@ import { declareQueue, type QueueDefinition } from '../../api/topology.ts';
 import { readMemberView } from '../../cluster/member-states.ts';
 import { CheckFailed, Unavailable } from '../../errors.ts';
 import type { Engine } from '../../runs/engine/engine.ts';
+import { strayReplicaDeletion } from '../../runs/migration/stray-replicas.ts';
+import { linesFromAnyNode } from '../../runs/steps/broker-calls.ts';
 import { isStillEmpty, layoutOf, readShards } from './topology.ts';
 
 /**
  * A node that missed the deletion of a quorum shard keeps a replica, which could overwrite the next queue of that name.
- * Another declaration and deletion take it along. Throws CheckFailed unless all members are together, and API errors.
+ * The node tool removes it. Without one, another declaration and deletion take it along, unless it crashes that queue.
+ * Throws CheckFailed unless all members are together, and API errors.
  */
-export async function clearNames({ cluster: { api }, plan, signal, commands }: Engine): Promise<void> {
+export async function clearNames({ cluster, plan, signal, commands }: Engine): Promise<void> {
+  const { api } = cluster;
   const layout = layoutOf(plan);
   const existing = new Set((await readShards(api, layout)).map(({ name }) => name));
-  for (const { name, definition } of layout.shards) {
-    const body = parseJson(definition, true) as QueueDefinition;
-    if (existing.has(name) || body.arguments?.['x-queue-type'] !== 'quorum') continue;
+  const missing = layout.shards
+    .map(({ name, definition }) => ({ name, body: parseJson(definition, true) as QueueDefinition }))
+    .filter(({ name, body }) => !existing.has(name) && body.arguments?.['x-queue-type'] === 'quorum');
+  const names = missing.map(({ name }) => name);
+  if (names.length > 0) await linesFromAnyNode(cluster, strayReplicaDeletion(layout.vhost, names));
+  for (const { name, body } of missing) {
     const view = await readMemberView(api, { signal });
     if (view === undefined) throw new Unavailable('the HTTP API does not show which nodes are running');
     if (view.missing.length > 0 || view.split?.length)

@@ -5,16 +5,19 @@ import { connectionLimit } from '../../api/limits.ts';
 import { deleteQueue } from '../../api/queues.ts';
 import { isFound } from '../../api/refusals.ts';
 import { declareQueue } from '../../api/topology.ts';
-import { joinNames } from '../../checks/finding.ts';
-import { CheckFailed } from '../../errors.ts';
+import { joinNames, queueName } from '../../checks/finding.ts';
+import { asUnknown, CheckFailed, CliError, DataError } from '../../errors.ts';
 import type { Settings } from '../../queues/quorum/settings.ts';
-import { commandToType } from '../../text/advice.ts';
+import { getDefinition } from '../../queues/rules/delivery-limit.ts';
+import { commandOnMachine, commandToType } from '../../text/advice.ts';
+import { linesFromAnyNode } from '../steps/broker-calls.ts';
 import { lockOut, refuseAllConnections } from './access.ts';
 import { electLeaders, hasLeader } from './leaders.ts';
 import { awaitMembers, demandMembers, findFault } from './members.ts';
 import { hasMessages, type MigrationRun } from './migration-run.ts';
 import { inForm, isPlaceholder, placeholderMark, replacedQueues } from './plan/targets.ts';
 import { wasQuorum } from './quorum-sources.ts';
+import { strayReplicaDeletion } from './stray-replicas.ts';
 
 /**
  * Completes the interrupted deletions of quorum queues, and returns the names that the caller must declare again, with
@@ -67,8 +70,28 @@ export async function findDeletions(run: MigrationRun): Promise<void> {
 /** Declares an empty or missing queue anew on every member and deletes it, which takes along the replicas of earlier queues of that name. */
 export async function removeOldReplicas(run: MigrationRun, vhost: string, name: string): Promise<void> {
   const everywhere = { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': run.engine.plan.members.length };
-  await declarePlaceholder(run, vhost, name, everywhere);
-  await deleteQueue(run.api, vhost, name);
+  try {
+    await declarePlaceholder(run, vhost, name, everywhere);
+    await deleteQueue(run.api, vhost, name);
+  } catch (error) {
+    if (!(error instanceof DataError && isPlaceholder(await getDefinition(run.api, vhost, name).catch(asUnknown))))
+      throw error;
+    await deleteCrashingPlaceholder(run, vhost, name);
+  }
+}
+
+async function deleteCrashingPlaceholder({ api, engine }: MigrationRun, vhost: string, name: string): Promise<void> {
+  await engine.lock.check();
+  const deletion = strayReplicaDeletion(vhost, [name]);
+  const failure = await linesFromAnyNode(engine.cluster, deletion);
+  if (failure instanceof CliError)
+    throw new CheckFailed(
+      `the broker cannot delete the empty placeholder ${queueName(vhost, name)}, which an old replica of that name can cause, and the node tool failed too: ${failure.message}`,
+      {
+        hint: `Remove the replicas of that name before you go on, ${commandOnMachine(engine.plan.members[0] ?? '', ['rabbitmqctl', 'eval', deletion])}`,
+      },
+    );
+  await deleteQueue(api, vhost, name);
 }
 
 /** The broker would confirm and drop a message for a missing queue, and let a client declare it. */

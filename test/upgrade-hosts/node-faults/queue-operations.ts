@@ -207,7 +207,7 @@ export const deleteShards: Operation = {
   over: 'http',
   risky: {
     'delete-exchange': { kill: 'asked pause_minority', partition: 'third autoheal' },
-    'delete-shards/deletion': { kill: 'third 4.2', partition: ['leader 4.3', 'third ignore abort'] },
+    'delete-shards/deletion': { kill: 'third 4.2', partition: ['leader 4.3', 'third ignore abort', 'third 4.3 abort'] },
   },
   prepare: async (scene) => {
     await scene.terminal.succeed(`rabbitctl ${await declareShards.prepare(scene)}`);
