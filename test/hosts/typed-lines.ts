@@ -29,6 +29,8 @@ ssh() { command ${quoteWords(['ssh', '-F', lab.sshConfigFile])} "$@"; }
 export async function typeAdvice(lab: Lab, output: string, topic: RegExp, restartOptions = ''): Promise<void> {
   const lines = [...new Set(output.match(/(?<=^ +)(rabbitctl|echo|ssh) .*/gm))].filter((line) => topic.test(line));
   expect(lines, output).not.toEqual([]);
-  for (const line of lines)
-    await typeLine(lab, line.includes('rolling-restart') ? `${line} --yes --skip-trial ${restartOptions}` : line);
+  for (const line of lines) {
+    const restart = `${line} --yes ${line.includes('--put') ? '--skip-trial' : ''} ${restartOptions}`;
+    await typeLine(lab, line.includes('rolling-restart') ? restart : line);
+  }
 }

@@ -128,7 +128,7 @@ export const restartNode: Operation = {
 };
 
 export const rollingRestart: Operation = {
-  ...onNodes(({ third }) => `rolling-restart --nodes ${third.node} --skip-trial`),
+  ...onNodes(({ third }) => `rolling-restart --nodes ${third.node}`),
   risky: {},
   others: { drain: {}, stop: { 'cut-ssh': 'third autoheal' }, start: { kill: 'asked 4.3' }, 'await-catchup': {} },
 };
