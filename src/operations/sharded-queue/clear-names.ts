@@ -21,7 +21,6 @@ export async function clearNames({ cluster, plan, signal, commands }: Engine): P
     .map(({ name, definition }) => ({ name, body: parseJson(definition, true) as QueueDefinition }))
     .filter(({ name, body }) => !existing.has(name) && body.arguments?.['x-queue-type'] === 'quorum');
   const names = missing.map(({ name }) => name);
-  if (names.length > 0) await linesFromAnyNode(cluster, strayReplicaDeletion(layout.vhost, names));
   for (const { name, body } of missing) {
     const view = await readMemberView(api, { signal });
     if (view === undefined) throw new Unavailable('the HTTP API does not show which nodes are running');
@@ -29,6 +28,7 @@ export async function clearNames({ cluster, plan, signal, commands }: Engine): P
       throw new CheckFailed(`queue ${name} is not declared again, because a member's old replica could overwrite it`, {
         hint: `Exchange ${layout.name} stays deleted for now. When all nodes are running and connected: ${commands().abort}`,
       });
+    if (name === names[0]) await linesFromAnyNode(cluster, strayReplicaDeletion(layout.vhost, names));
     await declareQueue(api, layout.vhost, name, body);
     // A client may already publish to the shard by its name.
     const declared = { name, type: 'quorum', state: 'running', arguments: body.arguments ?? {}, messages: 0 };

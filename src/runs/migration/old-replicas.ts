@@ -80,8 +80,9 @@ export async function removeOldReplicas(run: MigrationRun, vhost: string, name: 
   }
 }
 
-async function deleteCrashingPlaceholder({ api, engine }: MigrationRun, vhost: string, name: string): Promise<void> {
-  await engine.lock.check();
+async function deleteCrashingPlaceholder(run: MigrationRun, vhost: string, name: string): Promise<void> {
+  const { api, engine } = run;
+  await Promise.all([engine.lock.check(), demandMembers(run)]);
   const deletion = strayReplicaDeletion(vhost, [name]);
   const failure = await linesFromAnyNode(engine.cluster, deletion);
   if (failure instanceof CliError)

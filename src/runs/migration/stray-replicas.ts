@@ -5,15 +5,16 @@ import { binaryOf } from '../steps/broker-calls.ts';
 import { placeholderMark } from './plan/targets.ts';
 
 /**
- * Returns the Erlang expression that deletes the replicas with these queue names on all running nodes. It spares those
- * of every declared queue but a placeholder, also of another virtual host that has the same name in Raft.
+ * Returns the Erlang expression that deletes the replicas with these queue names on all running nodes. It spares every
+ * queue but a placeholder that any of these nodes knows, also one of another virtual host with the same name in Raft.
  */
 export const strayReplicaDeletion = (vhost: string, names: readonly string[]): string =>
   [
     `Groups = [G || Name <- [${names.map(binaryOf).join(', ')}],`,
     `{ok, G} <- [rabbit_queue_type_util:qname_to_internal_name(rabbit_misc:r(${binaryOf(vhost)}, queue, Name))]],`,
-    'Used = [G || Q <- rabbit_amqqueue:list(), {G, _} <- [amqqueue:get_pid(Q)],',
+    'Nodes = [N || N <- [node() | nodes()], rpc:call(N, rabbit, is_running, []) =:= true],',
+    'Used = [G || N <- Nodes, Q <- rpc:call(N, rabbit_amqqueue, list_durable, []), {G, _} <- [amqqueue:get_pid(Q)],',
     `not lists:keymember(<<"${placeholderMark}">>, 1, amqqueue:get_arguments(Q))],`,
-    '[ok = ra:force_delete_server(quorum_queues, {G, N}) || G <- Groups -- Used, N <- [node() | nodes()],',
+    '[ok = ra:force_delete_server(quorum_queues, {G, N}) || G <- Groups, not lists:member(G, Used), N <- Nodes,',
     'is_binary(rpc:call(N, ra_directory, uid_of, [quorum_queues, G]))], ok.',
   ].join(' ');

@@ -85,7 +85,7 @@ withLab('trixie', 'the advice about restarts and upgrades', (lab) => {
     await (await clientsOf(lab(), host(0))).longQueue();
     await awaitText(['list_queues', 'name', 'messages', 'consumers'], 'long\t3\t1');
     const upgrade = ['rolling-upgrade', '--to', lab().version, '--all-at-once', '--drain-queues', '--skip-trial'];
-    const report = [...upgrade, '--state-timeout', 'await-empty=1', '--yes'];
+    const report = [...upgrade, '--allow-message-loss', '--state-timeout', 'await-empty=1', '--yes'];
     await follow('rolling-upgrade resume --accept', report, { confirm, after: 'paused' });
     expect(await run('cluster_status')).not.toContain('4.0.4');
   });
