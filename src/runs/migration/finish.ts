@@ -67,6 +67,8 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
     if (exists) await restoreAccess(run, { staysClosed: true });
     await restoreOverflow(run, to);
     await returnPermissions(run);
+    // A partition that had just begun shows only now.
+    await demandOneSide(run.engine);
     await run.deleteRecord();
   });
   if (!exists) return { message: `virtual host ${from} does not exist, so no message was moved to ${to}` };

@@ -347,6 +347,8 @@ export async function cleanUp(run: MigrationRun): Promise<void> {
   await removeHolding(run);
   await restoreQueueLimit(run);
   await returnPermissions(run);
+  // A partition that had just begun shows only now. Its other side can bring back what was removed.
+  await demandOneSide(run.engine);
   await run.deleteRecord();
 }
 

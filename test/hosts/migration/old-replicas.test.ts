@@ -9,6 +9,8 @@ import { asAdministrator } from '../as-administrator.ts';
 import { Operator } from '../operator.ts';
 import { outputOf } from '../states.ts';
 
+const changeOf = (prefix: string) => ['--pattern', `^${prefix}-`, '--set', 'x-max-length=99'];
+
 withOwnLab(
   { suite: 'forky', hosts: 3, prefix: 'or' },
   'old replicas that crash the next queue of their name',
@@ -21,6 +23,7 @@ withOwnLab(
     beforeAll(async () => {
       await lab().formCluster();
       operator = new Operator(lab(), { hosts: lab().hosts });
+      outputOf('the shovels', await operator.run('plugins', 'enable', '--all-nodes', 'rabbitmq_shovel'));
     });
     afterAll(() => operator?.leave());
 
@@ -50,14 +53,14 @@ withOwnLab(
       {ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, list_to_binary(Name))), {G, _} = amqqueue:get_pid(Q),
       [ok = ra:force_delete_server(quorum_queues, {G, N}) || N <- ['${host(1).node}', node()]],
       ok = rabbit_amqqueue:internal_delete(Q, <<"test">>) end || Name <- ${JSON.stringify(holdings)}].`);
-      const plan = () => operator.run('change-queue', 'plan', ...names, '--set', 'x-max-length=99');
-      await until('the plan to pass', async () => outputOf('the plan', await plan()), { every: 2000 });
+      const plan = () => operator.run('change-queue', 'plan', ...changeOf(prefix));
+      await until('the plan to pass', async () => outputOf('the plan', await plan()), { seconds: 30, every: 2000 });
       return names;
     }
 
     test('are removed with the node tool', async () => {
       const names = await queuesWithOldReplicas('tool');
-      outputOf('the change', await operator.run('change-queue', ...names, '--set', 'x-max-length=99', '--yes'));
+      outputOf('the change', await operator.run('change-queue', ...changeOf('tool'), '--yes'));
       expect(await crashes()).toBeGreaterThan(0);
       expect(await fill(names, 0)).toEqual([20, 20, 20, 20]);
     });
@@ -65,7 +68,7 @@ withOwnLab(
     test('are removed by the printed command, if there is only HTTP', async () => {
       const names = await queuesWithOldReplicas('http');
       const overHttp = (...words: string[]) => operator.run('change-queue', ...words, '--api-only', '--yes');
-      let ran = await overHttp(...names, '--set', 'x-max-length=99');
+      let ran = await overHttp(...changeOf('http'));
       expect(ran.code, ran.stdout + ran.stderr).toBe(75);
       for (let pauses = 0; ran.code === 75 && pauses < names.length; pauses += 1) {
         const [line = ''] = /rabbitmqctl eval .*/.exec(ran.stdout + ran.stderr) ?? [];
