@@ -45,6 +45,7 @@ test('leaves out restarts and the warnings of healthy brokers, but not a member 
     logged('before the boot', 900),
     logged('Server startup complete; 3 plugins started.', 800, 'info'),
     logged('Cannot forward any dead-letter messages', 799),
+    logged('Dead-letter queues cycle detected', 798),
     logged('Channel is stopping with 2 pending publisher confirms', 700),
     logged('rabbit on node rabbit@b down', 600, 'info'),
     logged('during the restart', 550),
@@ -56,6 +57,7 @@ test('leaves out restarts and the warnings of healthy brokers, but not a member 
   expect(summary(log.join(''))).toEqual([
     '1 while it is away',
     '1 ** Node rabbit@b not responding **',
+    '1 Dead-letter queues cycle detected',
     '1 Cannot forward any dead-letter messages',
   ]);
 });

@@ -167,10 +167,10 @@ function restartsIn(all: readonly Logged[]): (logged: Logged) => boolean {
 
 /**
  * These count also during a restart. A member that is cut off also goes down and comes up. And a queue reports stuck
- * dead letters only once, when it gets a new leader.
+ * dead letters and their cycle only once, when it gets a new leader.
  */
 const notOfRestarts =
-  /^(?:\*\* Node \S+ not responding|Mnesia\(\S+ \*\* ERROR|Partial partition|Cluster minority|Cannot forward any dead-letter)/;
+  /^(?:\*\* Node \S+ not responding|Mnesia\(\S+ \*\* ERROR|Partial partition|Cluster minority|Cannot forward any dead-letter|Dead-letter queues cycle)/;
 
 /** From the logs of 3.13, 4.2 and 4.3 while clients come and go, declare and delete queues, and nodes are drained. */
 const ofHealthyBrokers = [
