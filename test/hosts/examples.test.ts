@@ -82,7 +82,7 @@ withLab('trixie', 'examples of help', (lab: () => Lab) => {
   test.each(examples.filter(({ reason }) => reason === undefined).map(({ line }) => line))('%s', async (line) => {
     // The declare_queue example lets this queue expire after a minute, so declare it again.
     if (line.includes(' delete_queue scratch ')) await http('PUT', 'queues/%2F/scratch', { auto_delete: true });
-    if (line.includes('get_messages orders.dlq ')) await http('PUT', 'queues/%2F/orders.dlq', {});
+    if (line.includes('get_messages orders.dlq ')) await http('PUT', 'queues/%2F/orders.dlq', { durable: true });
     const ran = await operator.shell(forLab(line));
     expect(ran).toMatchObject({ code: 0, stderr: expect.not.stringContaining('Error') });
     if (line.includes(' add_vhost ')) await prepareVhost();
