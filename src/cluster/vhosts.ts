@@ -1,10 +1,11 @@
 import { AccessRefused, TagNeeded } from '../api/errors.ts';
 import { type ManagementApi, type Path, type RequestOptions, vhostOfPath } from '../api/management-api.ts';
 import { noSuchVhost } from '../api/refusals.ts';
-import { getVhost, givenVhost, putVhost, type VhostDefinition } from '../api/vhosts.ts';
+import { getVhost, givenVhost, putVhost, type Vhost, type VhostDefinition } from '../api/vhosts.ts';
 import { collectItems } from '../async/items.ts';
 import { mapSideBySide } from '../async/side-by-side.ts';
-import { CliError } from '../errors.ts';
+import { CliError, NotOverHttp } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
 import { hasFeature } from '../versions/capabilities.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -91,7 +92,7 @@ export async function changeVhost(
   if (found.status === 'rejected') throw found.reason;
   const { rabbitmq } = version.value;
   const { description, tags, default_queue_type: type, tracing, protected_from_deletion } = found.value;
-  if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) givenVhost(found.value);
+  demandVhostMetadata(found.value, rabbitmq);
   const keepsType = type === undefined || type === 'undefined' || hasFeature(rabbitmq, 'queue_type_of_vhost_stays');
   await putVhost(cluster.api, name, {
     ...(description === undefined ? {} : { description }),
@@ -101,4 +102,17 @@ export async function changeVhost(
     ...(protected_from_deletion === undefined ? {} : { protected_from_deletion }),
     ...change,
   });
+}
+
+/** Throws NotOverHttp if this version should show the description and tags of the virtual host, and does not. */
+export function demandVhostMetadata(vhost: Vhost, version: string, { withType = false } = {}): void {
+  if (!hasFeature(version, 'vhost_metadata_over_http')) return;
+  if (hasFeature(version, 'vhost_metadata_behind_flag') && (vhost.metadata ?? vhost.description) === undefined)
+    throw new NotOverHttp(
+      `the HTTP API shows no description and tags of the virtual host ${JSON.stringify(vhost.name)}, which rabbitctl must keep`,
+      {
+        hint: `RabbitMQ ${version} needs a feature flag for them: ${commandToType('enable_feature_flag', ['virtual_host_metadata'])}`,
+      },
+    );
+  givenVhost(vhost, { withType });
 }

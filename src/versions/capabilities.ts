@@ -45,6 +45,8 @@ export const features = {
   delete_unknown_user: { since: '3.12.0' },
   // rabbit_vhost:put_vhost updates the description and tags of an existing virtual host.
   vhost_metadata_over_http: { since: '3.9.5' },
+  // vhost:info_keys: a virtual host shows no description and tags while the flag virtual_host_metadata is off.
+  vhost_metadata_behind_flag: { until: '3.11.0' },
   // rabbit_vhost:update: a PUT changes the default queue type too.
   queue_type_of_vhost_over_http: { since: '3.11.17' },
   // vhost:new_metadata: a PUT without a default queue type keeps it, and GET shows the node's default if the virtual

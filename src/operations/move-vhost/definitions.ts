@@ -13,9 +13,10 @@ import {
 import { emptyIfNotFound } from '../../api/refusals.ts';
 import { type Binding, type Exchange, exchangeItems, listBindings } from '../../api/topology.ts';
 import { listUsers, type User, withPasswords } from '../../api/users.ts';
-import { givenVhost, listVhosts, type Vhost } from '../../api/vhosts.ts';
+import { listVhosts, type Vhost } from '../../api/vhosts.ts';
 import { collectItems } from '../../async/items.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
+import { demandVhostMetadata } from '../../cluster/vhosts.ts';
 import { isRelayUser } from '../../definitions/own-objects.ts';
 import { readVhostPolicies, type VhostPolicies } from '../../queues/rules/policy.ts';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.ts';
@@ -87,8 +88,7 @@ export async function readDefinitions(
         readVhostPolicies(api, name),
       ])
     : [];
-  if (vhost && hasFeature(version, 'vhost_metadata_over_http'))
-    givenVhost(vhost, { withType: hasFeature(version, 'queue_type_of_vhost_over_http') });
+  if (vhost) demandVhostMetadata(vhost, version, { withType: hasFeature(version, 'queue_type_of_vhost_over_http') });
   for (const { definition } of queues?.values() ?? []) given('queue', definition);
   return {
     version,

@@ -31,6 +31,7 @@ withLab('bookworm', 'the advice about feature flags that are off', (lab) => {
   test('quorum queues', async () => {
     await run('declare_queue', 'orders');
     const report = ['migrate-queues', 'plan'];
+    await follow('enable_feature_flag virtual_host_metadata', report);
     await follow('enable_feature_flag quorum_queue', report);
     await expectGone('quorum_queue is disabled', report);
     await run('delete_queue', 'orders');

@@ -13,7 +13,7 @@ import { hasReadOnlyOperatorPolicies, hasStatisticsDisabled } from '../../../api
 import { listParameters } from '../../../api/parameters.ts';
 import type { Permission } from '../../../api/permissions.ts';
 import { whoAmI } from '../../../api/users.ts';
-import { checkVhost, defaultQueueTypeOf, givenVhost, listVhosts } from '../../../api/vhosts.ts';
+import { checkVhost, defaultQueueTypeOf, listVhosts } from '../../../api/vhosts.ts';
 import { collectItems } from '../../../async/items.ts';
 import { askEach } from '../../../checks/facts/node-queries.ts';
 import { loggedFeatures } from '../../../checks/features/features.ts';
@@ -21,6 +21,7 @@ import { environmentOf } from '../../../checks/nodes/listeners.ts';
 import { type BootSurvey, bootSettingsOf, surveyBootDefinitions } from '../../../checks/survey/boot-definitions.ts';
 import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../../checks/survey/next-boot.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
+import { demandVhostMetadata } from '../../../cluster/vhosts.ts';
 import type { VhostObjects } from '../../../queues/quorum/convert.ts';
 import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.ts';
 import type { Routes } from '../../../queues/rules/routes.ts';
@@ -114,7 +115,7 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
     hasReadOnlyOperatorPolicies(api),
   ]);
   const selected = all.filter(({ name }) => only === undefined || name === only);
-  if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) for (const vhost of selected) givenVhost(vhost);
+  for (const vhost of selected) demandVhostMetadata(vhost, rabbitmq);
   const names = selected.map(({ name = '' }) => name);
   const [settings, endpoints, objects] = await Promise.all([
     readSettings(cluster, nodes),
