@@ -104,14 +104,21 @@ export async function changeVhost(
   });
 }
 
-/** Throws NotOverHttp if this version should show the description and tags of the virtual host, and does not. */
-export function demandVhostMetadata(vhost: Vhost, version: string, { withType = false } = {}): void {
+/**
+ * Throws NotOverHttp if this version should show the description and tags of the virtual host, and does not. `advise`
+ * builds a command for its cluster.
+ */
+export function demandVhostMetadata(
+  vhost: Vhost,
+  version: string,
+  { withType = false, advise = commandToType } = {},
+): void {
   if (!hasFeature(version, 'vhost_metadata_over_http')) return;
   if (hasFeature(version, 'vhost_metadata_behind_flag') && (vhost.metadata ?? vhost.description) === undefined)
     throw new NotOverHttp(
       `the HTTP API shows no description and tags of the virtual host ${JSON.stringify(vhost.name)}, which rabbitctl must keep`,
       {
-        hint: `RabbitMQ ${version} needs a feature flag for them: ${commandToType('enable_feature_flag', ['virtual_host_metadata'])}`,
+        hint: `RabbitMQ ${version} needs a feature flag for them: ${advise('enable_feature_flag', ['virtual_host_metadata'])}`,
       },
     );
   givenVhost(vhost, { withType });

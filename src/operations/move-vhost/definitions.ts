@@ -20,6 +20,7 @@ import { demandVhostMetadata } from '../../cluster/vhosts.ts';
 import { isRelayUser } from '../../definitions/own-objects.ts';
 import { readVhostPolicies, type VhostPolicies } from '../../queues/rules/policy.ts';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import { commandInCluster } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import type { MoveRecord } from './record.ts';
 
@@ -88,7 +89,11 @@ export async function readDefinitions(
         readVhostPolicies(api, name),
       ])
     : [];
-  if (vhost) demandVhostMetadata(vhost, version, { withType: hasFeature(version, 'queue_type_of_vhost_over_http') });
+  if (vhost)
+    demandVhostMetadata(vhost, version, {
+      withType: hasFeature(version, 'queue_type_of_vhost_over_http'),
+      advise: (...call) => commandInCluster(cluster.name, ...call),
+    });
   for (const { definition } of queues?.values() ?? []) given('queue', definition);
   return {
     version,

@@ -13,7 +13,7 @@ export const strayReplicaDeletion = (vhost: string, names: readonly string[]): s
     `Groups = [G || Name <- [${names.map(binaryOf).join(', ')}],`,
     `{ok, G} <- [rabbit_queue_type_util:qname_to_internal_name(rabbit_misc:r(${binaryOf(vhost)}, queue, Name))]],`,
     'Nodes = [N || N <- [node() | nodes()], rpc:call(N, rabbit, is_running, []) =:= true],',
-    'Used = [G || N <- Nodes, Q <- rpc:call(N, rabbit_amqqueue, list_durable, []), {G, _} <- [amqqueue:get_pid(Q)],',
+    'Used = [G || N <- Nodes, Q <- rpc:call(N, rabbit_amqqueue, list_by_type, [quorum]), {G, _} <- [amqqueue:get_pid(Q)],',
     `not lists:keymember(<<"${placeholderMark}">>, 1, amqqueue:get_arguments(Q))],`,
     '[ok = ra:force_delete_server(quorum_queues, {G, N}) || G <- Groups, not lists:member(G, Used), N <- Nodes,',
     'is_binary(rpc:call(N, ra_directory, uid_of, [quorum_queues, G]))], ok.',
