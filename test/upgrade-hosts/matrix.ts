@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, test } from 'vitest';
 import { withOwnLab } from '../lab/with-own-lab.ts';
-import { type MiddleNode, middleNode, statesWithoutMirrors } from './middle-node.ts';
+import { hooks, type MiddleNode, middleNode, statesWithoutMirrors } from './middle-node.ts';
 import { expectDone, runAndAct } from './run-with-fault.ts';
 import { UpgradeOperator } from './upgrade-operator.ts';
 
@@ -28,7 +28,7 @@ export function describeMatrix(suite: string, states = statesWithoutMirrors): vo
     describe.each(states)('%s', (state) => {
       test('another user takes over after a kill at its start', async () => {
         await middle.killedAt(operator, { event: 'state', state });
-        expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', '--yes'));
+        expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', ...hooks, '--yes'));
         await middle.expectDoneOnce();
       });
 

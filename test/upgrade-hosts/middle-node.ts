@@ -16,6 +16,9 @@ export const statesWithoutMirrors: readonly string[] = nodeStates.filter(
   (state) => state !== 'await-mirrors' && state !== 'compare-plugins',
 );
 
+/** The cluster does not store these, so a take-over gives them again. */
+export const hooks = ['--hook-before', 'true', '--hook-after', 'true'];
+
 /** The middle node of a cluster whose other nodes already have the target version. */
 export interface MiddleNode {
   readonly host: LabHost;
@@ -49,7 +52,7 @@ export async function middleNode(lab: Lab): Promise<MiddleNode> {
   const backups = mkdtempSync(join(tmpdir(), 'rabbitctl-kill-'));
   const upgrade = [
     ...['rolling-upgrade', '--to', versions.patch1, '--yes', '--soak', '3'],
-    ...['--hook-before', 'true', '--hook-after', 'true', '--backup-dir', backups, '--cold-backup'],
+    ...[...hooks, '--backup-dir', backups, '--cold-backup'],
   ];
   const hasMirrors = lab.version.startsWith('3.');
   if (hasMirrors) await mirrorOnAllNodes(first, 'kept.mirrored');
