@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.ts';
 import { runsTier } from '../runner/tiers.ts';
-import { type MiddleNode, middleNode } from './middle-node.ts';
+import { hooks, type MiddleNode, middleNode } from './middle-node.ts';
 import { expectDone } from './run-with-fault.ts';
 import { UpgradeOperator } from './upgrade-operator.ts';
 
@@ -36,7 +36,7 @@ withLab('trixie', 'kill -9 during the turn of a node', (lab) => {
     const other = new UpgradeOperator(lab());
     try {
       expect((await other.run(...middle.upgrade)).code).toBe(75);
-      expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', '--yes'));
+      expectDone(await other.run('rolling-upgrade', 'resume', '--take-over', ...hooks, '--yes'));
       await middle.expectDoneOnce();
     } finally {
       other.leave();
