@@ -163,7 +163,9 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
     expect(await scene.operator.shell(`"$@" ${/To set it: rabbitctl (.*)/.exec(said)?.[1]}`)).toMatchObject({
       code: 0,
     });
-    expect(await ends(0, 'import_definitions @live.json --omit-links --verify')).toBe('');
+    expect(await ends(0, 'import_definitions @live.json --omit-links --verify')).toMatch(
+      /^The permissions in .* are not imported.*\n$/,
+    );
     expect([await scene.ask('GET', 'parameters/shovel/V'), await scene.count('out')]).toEqual([[], 0]);
   });
 

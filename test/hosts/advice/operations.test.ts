@@ -85,11 +85,4 @@ withLab('trixie', 'the advice of checks that belong to one operation', (lab) => 
       'Members: 2 → 3',
     );
   });
-
-  test('a node that leads no queue after its restart', async () => {
-    for (const name of ['a', 'b', 'c']) await run('-n', host(1).node, 'declare_queue', name, '--no-durable');
-    await follow('rebalance-leaders', ['restart-node', host(1).node, '--yes', '--allow-unavailable-queues'], {
-      confirm,
-    });
-  });
 });

@@ -69,7 +69,7 @@ for (const suite of ['3.13', 'forky'])
       const refused = () => connect({ hostname, username: name, password: 'x' }, properties).catch(() => {});
       const { code, stdout } = await doctorAfter(refused, /! clients: refused repeatedly.* gets error 403/);
       expect(code, stdout).toBe(0);
-      expect(stdout).not.toMatch(/set_permissions|BOOT FAILED:|^ *To repair it/m);
+      expect(stdout).not.toMatch(/grant access|BOOT FAILED:|^ *To repair it/m);
       const connection = await connect({ hostname, username: lab().username, password: lab().password }, properties);
       for (const words of [['--group-clients'], ['connection_name']])
         await until('the name in a list', async () => {

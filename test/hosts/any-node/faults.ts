@@ -39,14 +39,17 @@ export function describeFaults(scene: () => Scene): void {
     });
   });
 
-  test('on a terminal, delete_queue warns of the missing replica', async () => {
+  test('delete_queue counts a missing replica as a loss', async () => {
     const typed = async (words: string) =>
       (await scene().onTerminal('follower', `delete_queue ${words}`).ended).stdout.replace(/\s+/g, ' ');
-    const missing = `is missing on ${scene().host('outsider').node}`;
-    expect(await typed('named')).toMatch(new RegExp(`"named" ${missing}.*successfully deleted`));
-    expect(await typed('--pattern ^(matched|log)$ --dry-run')).toContain(`and of 1 other ${missing}`);
-    expect(await typed('alone --api-only')).not.toContain('Warning');
-    expect(await scene().run('follower', 'delete_queue matched --api-only')).not.toContain('Warning');
+    const missing = `in virtual host "/": its copy on ${scene().host('outsider').node} is out of reach`;
+    expect(await typed('named --allow-message-loss --yes')).toMatch(
+      new RegExp(`"named" ${missing}.*successfully deleted`),
+    );
+    const preview = await typed('--pattern ^(matched|log)$ --dry-run');
+    for (const name of ['matched', 'log']) expect(preview).toContain(`"${name}" ${missing}`);
+    expect(await typed('alone --api-only --yes')).toContain('successfully deleted');
+    expect(await scene().run('follower', 'delete_queue matched --api-only')).toMatch(/--allow-message-loss.*exit 69$/s);
   });
 }
 
