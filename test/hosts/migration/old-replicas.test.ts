@@ -58,23 +58,32 @@ withOwnLab(
       return names;
     }
 
+    /** Whether an old replica crashes the placeholder depends on an election, so this tries up to four sets of queues. */
+    async function changeUntilCrash(prefix: string, ...options: string[]) {
+      for (let round = 1; round <= 4; round += 1) {
+        const names = await queuesWithOldReplicas(`${prefix}${round}`);
+        const before = await crashes();
+        const ran = await operator.run('change-queue', ...changeOf(`${prefix}${round}`), ...options, '--yes');
+        if (ran.code !== 0 || (await crashes()) > before) return { names, ran };
+        expect(await fill(names, 0)).toEqual([20, 20, 20, 20]);
+      }
+      throw new Error('no old replica has crashed a placeholder');
+    }
+
     test('are removed with the node tool', async () => {
-      const names = await queuesWithOldReplicas('tool');
-      outputOf('the change', await operator.run('change-queue', ...changeOf('tool'), '--yes'));
-      expect(await crashes()).toBeGreaterThan(0);
+      const { names, ran } = await changeUntilCrash('tool');
+      outputOf('the change', ran);
       expect(await fill(names, 0)).toEqual([20, 20, 20, 20]);
     });
 
     test('are removed by the printed command, if there is only HTTP', async () => {
-      const names = await queuesWithOldReplicas('http');
-      const overHttp = (...words: string[]) => operator.run('change-queue', ...words, '--api-only', '--yes');
-      let ran = await overHttp(...changeOf('http'));
+      let { names, ran } = await changeUntilCrash('http', '--api-only');
       expect(ran.code, ran.stdout + ran.stderr).toBe(75);
       for (let pauses = 0; ran.code === 75 && pauses < names.length; pauses += 1) {
         const [line = ''] = /rabbitmqctl eval .*/.exec(ran.stdout + ran.stderr) ?? [];
         expect(line, ran.stdout + ran.stderr).not.toBe('');
         outputOf(line, await host(0).run(['sh', '-c', line]));
-        ran = await overHttp('resume');
+        ran = await operator.run('change-queue', 'resume', '--api-only', '--yes');
       }
       outputOf('the change', ran);
       expect(await fill(names, 0)).toEqual([20, 20, 20, 20]);
