@@ -18,7 +18,7 @@ export function reads(types: readonly string[], leader: string, follower: string
     ['quorum_status -p V quorum', `${leader}\\W+leader`, `${follower}\\W+follower`],
     ['stream_status -p V stream', `writer\\W+${leader}`, `replica\\W+${follower}`],
     ['peek -p V quorum 1', 'm0', ok],
-    ['health --api-only --queue-length 6,100 -o json', ...types.map((type) => `queue-length[^}]*"${type} in V"`)],
+    ['health --api-only --queue-length 6,100 -o json', ...consumable.map((type) => `queue-length[^}]*"${type} in V"`)],
     ['health --api-only -p V --queues consumed --min-consumers 2', 'consumed.* has 1'],
     ['watch --for 1s --interval 1', ...types.map((type) => `"vhost":"V","name":"${type}"[^}]*"messages":7`)],
     ['delete_queue -p V --pattern ^[a-z]+$ --dry-run', ...counted(types)],
