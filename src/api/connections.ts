@@ -1,6 +1,5 @@
 import { collectItems, type Items, mapBatches } from '../async/items.ts';
 import { NotOverHttp } from '../errors.ts';
-import { objectKey } from '../text/object-key.ts';
 import { type ManagementApi, path, type RequestOptions } from './management-api.ts';
 import type { Queue } from './queues.ts';
 import { isFound } from './refusals.ts';
@@ -180,16 +179,4 @@ export function queueConsumerItems(
     /^stream\.subid-\d+$/.test(consumer_tag) && !channel_details?.number;
   const all = consumerItems(api, vhost, [...new Set([...columns, 'consumer_tag', 'channel_details'])]);
   return mapBatches(all, (batch) => batch.filter((consumer) => !isSubscription(consumer)));
-}
-
-/** Counts the consumers by `VHOST\0QUEUE`. Throws API errors. */
-export async function countConsumers(api: ManagementApi): Promise<Readonly<Record<string, number>>> {
-  const counts: Record<string, number> = {};
-  for await (const consumers of consumerItems(api, undefined, ['queue'])) {
-    for (const { queue } of consumers) {
-      const identity = objectKey(queue ?? {});
-      counts[identity] = (counts[identity] ?? 0) + 1;
-    }
-  }
-  return counts;
 }

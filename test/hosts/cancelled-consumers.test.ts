@@ -117,6 +117,22 @@ withLab('trixie', 'consumers whose queue ends with its node', (lab) => {
     }
   });
 
+  test.runIf(runsTier('all'))('a restart expects no consumer that only the statistics still list', async () => {
+    const { connection, channel } = await declareOnSecond('left');
+    await channel.consume('left', () => {});
+    await awaitConsumer('left');
+    // The broker's race cannot be provoked, so this puts its result back into the statistics.
+    const evaluate = async (expression: string) =>
+      expect(await operator.run('eval', '-n', second.node, expression)).toMatchObject({ code: 0 });
+    await evaluate('persistent_term:put(left, ets:tab2list(consumer_stats)).');
+    await connection.close();
+    await until('the consumer to leave', async () => !(await consumed()).includes('left'));
+    await evaluate('sys:suspend(rabbit_mgmt_gc), ets:insert(consumer_stats, persistent_term:get(left)).');
+    await awaitConsumer('left');
+    const { code, stdout, stderr } = await restartSecond();
+    expect([code, stdout + stderr], stdout + stderr).toEqual([0, expect.not.stringMatching(/unknown user|come back/)]);
+  });
+
   test.runIf(runsTier('all')).each(['stop-node', 'remove-node'])('%s revives one too', async (command) => {
     await consumeAcross(command);
     const overrides = command === 'remove-node' ? ['--allow-queue-loss'] : [];

@@ -1,4 +1,3 @@
-import { countConsumers } from '../../api/connections.ts';
 import { getFullOverview, getOverview, identityColumns } from '../../api/overview.ts';
 import type { Queue } from '../../api/queues.ts';
 import { asRecord } from '../../api/shapes.ts';
@@ -7,6 +6,7 @@ import { probeIdOf } from '../../cluster/probe-names.ts';
 import type { Member } from '../../cluster/stored-runs/member.ts';
 import { asUnknown } from '../../errors.ts';
 import { isLinkQueue } from '../../queues/link-queues.ts';
+import { countConsumers } from '../../queues/listed-consumers.ts';
 import { countMessages, totalMessages } from '../../queues/message-counts.ts';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.ts';
 import { objectKey } from '../../text/object-key.ts';

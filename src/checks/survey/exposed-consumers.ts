@@ -1,14 +1,15 @@
 // The stop of a node cancels the consumers of its classic queues. Many libraries ignore that on an open connection.
 
-import { type Connection, consumerItems, listConnections, listSessions } from '../../api/connections.ts';
+import { type Connection, listConnections, listSessions } from '../../api/connections.ts';
 import type { ManagementApi } from '../../api/management-api.ts';
 import { listQueueRecords, listQueues, type Queue } from '../../api/queues.ts';
 import { asRecord } from '../../api/shapes.ts';
-import { collectItems } from '../../async/items.ts';
 import { mapSideBySide } from '../../async/side-by-side.ts';
 import { asUnknown } from '../../errors.ts';
 import { shownName } from '../../format/visible.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
 import { isLinkQueue } from '../../queues/link-queues.ts';
+import { listedConsumers } from '../../queues/listed-consumers.ts';
 import { joinFirst } from '../../text/first-few.ts';
 import { objectKey } from '../../text/object-key.ts';
 import { queueName } from '../finding.ts';
@@ -45,8 +46,8 @@ export interface Exposure {
 }
 
 /** Throws API errors. */
-export async function readExposure(api: ManagementApi, node: string): Promise<Exposure> {
-  const all = await listSubscriptions(api);
+export async function readExposure(api: ManagementApi, node: string, asked: ToolNode): Promise<Exposure> {
+  const all = await listSubscriptions(api, asked);
   const queues = all.length === 0 ? [] : await listQueues(api, undefined, queueColumns);
   const consumers = exposedIn(all, queues, [node]);
   const users = new Set(consumers.map(({ user }) => user));
@@ -71,8 +72,8 @@ const queueColumns = [
 ];
 
 /** Lists the consumers with their clients, as far as the server can name them. Throws API errors. */
-export async function listSubscriptions(api: ManagementApi): Promise<readonly Subscription[]> {
-  const all = await listConsumers(api);
+export async function listSubscriptions(api: ManagementApi, asked?: ToolNode): Promise<readonly Subscription[]> {
+  const all = await listConsumers(api, asked);
   if (all.every(({ connection }) => connection !== undefined)) return all;
   const links = await linksByQueue(api);
   return all.map((one) => (one.connection === undefined ? (links.get(keys.queue(one))?.pop() ?? one) : one));
@@ -92,9 +93,9 @@ async function linksByQueue(api: ManagementApi): Promise<ReadonlyMap<string, Sub
   return links;
 }
 
-/** Lists the consumers without shovels and federation links, which recover by themselves. Throws API errors. */
-export async function listConsumers(api: ManagementApi): Promise<readonly Subscription[]> {
-  const found = await collectItems(consumerItems(api, undefined, ['queue', 'channel_details']));
+/** Lists the `listedConsumers` without shovels and federation links, which recover by themselves. Throws API errors. */
+export async function listConsumers(api: ManagementApi, asked?: ToolNode): Promise<readonly Subscription[]> {
+  const found = await listedConsumers(api, asked);
   return found
     .map(({ queue, channel_details: channel }) => ({
       vhost: queue?.vhost ?? '',

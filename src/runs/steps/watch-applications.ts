@@ -29,7 +29,10 @@ import { watchFlows } from './watch-flows.ts';
 export async function noteApplications(engine: Engine): Promise<ApplicationNotes> {
   const stored = loadNotes(engine);
   if (stored !== undefined) return stored;
-  const [usage, logs] = await Promise.all([readLastingUsage(engine.cluster.api), readLogs(engine, new Map())]);
+  const [usage, logs] = await Promise.all([
+    readLastingUsage(engine.cluster.api, engine.members[0]?.node),
+    readLogs(engine, new Map()),
+  ]);
   const since = engine.clock.now();
   const ongoing = mergeRefusals([...logs.values()].flat())
     .filter((refusal) => continuesAfter(refusal, 0) && overAt(refusal) > since)

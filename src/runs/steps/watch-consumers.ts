@@ -52,8 +52,8 @@ export async function noteConsumers(
   if (engine.spec.overrides['lost-consumers'] === undefined || peers.length === 0) return;
   const noted = stage === 'stop' ? readNotes<ConsumerNotes>(fileOf(engine)) : undefined;
   const earlier = noted?.node === member.name ? noted : undefined;
-  const read = async ({ node: { api } }: Member) =>
-    earlier ? withoutLeavers(earlier, await listSubscriptions(api)) : readExposure(api, member.name);
+  const read = async ({ node }: Member) =>
+    earlier ? withoutLeavers(earlier, await listSubscriptions(node.api)) : readExposure(node.api, member.name, node);
   const exposure = (await engine.fromPeers(member, read).catch(asUnknown)) ?? earlier;
   if (exposure === undefined && stage === 'stop')
     warn('the cluster did not list its consumers, so the run cannot see those that this stop cancels');
@@ -92,7 +92,8 @@ export async function watchConsumers(engine: Engine, node?: string): Promise<voi
     const notes = readNotes<ConsumerNotes>(fileOf(engine));
     if (notes === undefined) return;
     await stopwatch.waiting(() => awaitConsumers({ cluster, clock, signal, report }, notes.consumers, timeout));
-    const lost = stillMissing(notes.consumers, await listLiveConsumers(cluster.api, notes.consumers), 'none');
+    const list = () => listSubscriptions(cluster.api, engine.members[0]?.node);
+    const lost = stillMissing(notes.consumers, await listLiveConsumers(cluster.api, notes.consumers, list), 'none');
     if (lost.length > 0) {
       const message = `the stop of ${notes.node} cancelled consumers that have not come back:\n${await lostText(engine, lost)}`;
       const findings = [...new Set(lost.map((one) => lostConsumerFinding(one, `the stop of ${notes.node}`)))];
