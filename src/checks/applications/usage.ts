@@ -1,10 +1,8 @@
-import type { ManagementApi } from '../../api/management-api.ts';
 import { getFullOverview } from '../../api/overview.ts';
 import { listQueues } from '../../api/queues.ts';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.ts';
 import { asUnknown } from '../../errors.ts';
-import type { ToolNode } from '../../queues/ask-queues.ts';
-import { countConsumers } from '../../queues/listed-consumers.ts';
+import { type ConsumerSource, countConsumers } from '../../queues/listed-consumers.ts';
 import { objectKey } from '../../text/object-key.ts';
 
 /** How applications use a cluster. A part is undefined if the cluster does not report it. */
@@ -16,12 +14,11 @@ export interface Usage {
   readonly defaultQueueTypes: Readonly<Record<string, string>> | undefined;
 }
 
-/** Reads the usage in three requests. With `node`, it omits the consumers that have left. */
-export async function readUsage(api: ManagementApi, node?: ToolNode): Promise<Usage> {
+export async function readUsage(cluster: ConsumerSource): Promise<Usage> {
   const [consumers, overview, vhosts] = await Promise.all([
-    countConsumers(api, node).catch(asUnknown),
-    getFullOverview(api).catch(asUnknown),
-    listVhosts(api, ['name', 'metadata', 'default_queue_type']).catch(asUnknown),
+    countConsumers(cluster).catch(asUnknown),
+    getFullOverview(cluster.api).catch(asUnknown),
+    listVhosts(cluster.api, ['name', 'metadata', 'default_queue_type']).catch(asUnknown),
   ]);
   return {
     consumers,
@@ -32,11 +29,11 @@ export async function readUsage(api: ManagementApi, node?: ToolNode): Promise<Us
 }
 
 /** Like `readUsage`, without the consumers of temporary queues, which often return under another name. */
-export async function readLastingUsage(api: ManagementApi, node?: ToolNode): Promise<Usage> {
-  const usage = await readUsage(api, node);
+export async function readLastingUsage(cluster: ConsumerSource): Promise<Usage> {
+  const usage = await readUsage(cluster);
   const counts = Object.entries(usage.consumers ?? {});
   if (counts.length === 0) return usage;
-  const queues = await listQueues(api, undefined, ['auto_delete', 'exclusive']).catch(asUnknown);
+  const queues = await listQueues(cluster.api, undefined, ['auto_delete', 'exclusive']).catch(asUnknown);
   const lasting = new Set(
     queues?.filter((queue) => !queue.auto_delete && !queue.exclusive && !queue.name?.startsWith('amq.')).map(objectKey),
   );

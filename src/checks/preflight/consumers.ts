@@ -1,4 +1,5 @@
 import { asUnknown } from '../../errors.ts';
+import { through } from '../../queues/listed-consumers.ts';
 import { joinNames, queueName, type Subject } from '../finding.ts';
 import {
   clientText,
@@ -19,7 +20,7 @@ export const consumersOf =
     const [via] = answeringMembers(members);
     if (via === undefined || !queues.some((queue) => isUnreplicated(queue) && nodes.includes(queue.node ?? '')))
       return [];
-    const all = await listSubscriptions(via.member.node.api, via.member.node).catch(asUnknown);
+    const all = await listSubscriptions(through(via.member.node)).catch(asUnknown);
     if (all === undefined) return toVerdicts('consumers', [notChecked('the cluster did not list its consumers')], '');
     const exposed = exposedIn(all, queues, nodes);
     if (exposed.length === 0) return [];

@@ -45,7 +45,7 @@ export async function takeBaseline(
     countQueuesOf(lastingQueues(listed), cluster, members).catch(asUnknown),
   ]);
   const short = queues?.filter(({ messages = 0 }) => messages > 0 && messages <= mostInFlight) ?? [];
-  const consumers = short.length === 0 ? {} : ((await countConsumers(cluster.api).catch(asUnknown)) ?? {});
+  const consumers = short.length === 0 ? {} : ((await countConsumers(cluster).catch(asUnknown)) ?? {});
   const inFlight = totalMessages(short.filter((queue) => objectKey(queue) in consumers));
   return { ...baseline, messages: (queues && totalMessages(queues)) ?? null, ...(inFlight && { inFlight }) };
 }

@@ -7,9 +7,8 @@ import { asRecord } from '../../api/shapes.ts';
 import { mapSideBySide } from '../../async/side-by-side.ts';
 import { asUnknown } from '../../errors.ts';
 import { shownName } from '../../format/visible.ts';
-import type { ToolNode } from '../../queues/ask-queues.ts';
 import { isLinkQueue } from '../../queues/link-queues.ts';
-import { listedConsumers } from '../../queues/listed-consumers.ts';
+import { type ConsumerSource, listedConsumers } from '../../queues/listed-consumers.ts';
 import { joinFirst } from '../../text/first-few.ts';
 import { objectKey } from '../../text/object-key.ts';
 import { queueName } from '../finding.ts';
@@ -46,8 +45,9 @@ export interface Exposure {
 }
 
 /** Throws API errors. */
-export async function readExposure(api: ManagementApi, node: string, asked: ToolNode): Promise<Exposure> {
-  const all = await listSubscriptions(api, asked);
+export async function readExposure(source: ConsumerSource, node: string): Promise<Exposure> {
+  const { api } = source;
+  const all = await listSubscriptions(source);
   const queues = all.length === 0 ? [] : await listQueues(api, undefined, queueColumns);
   const consumers = exposedIn(all, queues, [node]);
   const users = new Set(consumers.map(({ user }) => user));
@@ -72,10 +72,10 @@ const queueColumns = [
 ];
 
 /** Lists the consumers with their clients, as far as the server can name them. Throws API errors. */
-export async function listSubscriptions(api: ManagementApi, asked?: ToolNode): Promise<readonly Subscription[]> {
-  const all = await listConsumers(api, asked);
+export async function listSubscriptions(source: ConsumerSource): Promise<readonly Subscription[]> {
+  const all = await listConsumers(source);
   if (all.every(({ connection }) => connection !== undefined)) return all;
-  const links = await linksByQueue(api);
+  const links = await linksByQueue(source.api);
   return all.map((one) => (one.connection === undefined ? (links.get(keys.queue(one))?.pop() ?? one) : one));
 }
 
@@ -94,8 +94,8 @@ async function linksByQueue(api: ManagementApi): Promise<ReadonlyMap<string, Sub
 }
 
 /** Lists the `listedConsumers` without shovels and federation links, which recover by themselves. Throws API errors. */
-export async function listConsumers(api: ManagementApi, asked?: ToolNode): Promise<readonly Subscription[]> {
-  const found = await listedConsumers(api, asked);
+export async function listConsumers(source: ConsumerSource): Promise<readonly Subscription[]> {
+  const found = await listedConsumers(source);
   return found
     .map(({ queue, channel_details: channel }) => ({
       vhost: queue?.vhost ?? '',
@@ -115,14 +115,14 @@ export async function listConsumers(api: ManagementApi, asked?: ToolNode): Promi
  * Its consumer then stays listed and is not cancelled, but gets no message, so this omits it. Throws API errors.
  */
 export async function listLiveConsumers(
-  api: ManagementApi,
+  source: ConsumerSource,
   exposed: readonly ExposedConsumer[],
   list = listSubscriptions,
 ): Promise<readonly Subscription[]> {
-  const all = await list(api);
+  const all = await list(source);
   const deleted = new Set(exposed.filter(({ isDurable }) => !isDurable).map(keys.queue));
   if (!all.some((one) => deleted.has(keys.queue(one)))) return all;
-  for (const queue of await listQueueRecords(api, undefined, [])) deleted.delete(objectKey(queue));
+  for (const queue of await listQueueRecords(source.api, undefined, [])) deleted.delete(objectKey(queue));
   return all.filter((one) => !deleted.has(keys.queue(one)));
 }
 

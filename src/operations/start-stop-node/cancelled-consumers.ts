@@ -2,7 +2,6 @@ import { systemClock } from '../../async/clock.ts';
 import { joinNames } from '../../checks/finding.ts';
 import { consumerTexts, listLiveConsumers, readExposure, stillMissing } from '../../checks/survey/exposed-consumers.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import type { Member } from '../../cluster/stored-runs/member.ts';
 import { asUnknown } from '../../errors.ts';
 import {
   awaitCancelled,
@@ -23,9 +22,9 @@ interface StopInput {
  * Names the consumers on other nodes that the stop of a node cancels, and returns the function that makes them reconnect
  * afterwards. `stop-node` also works without HTTP, and then sees none.
  */
-export async function announceConsumers({ cluster, flags, signal, note }: StopInput, member: Member) {
-  const exposure = await readExposure(cluster.api, member.name, member.node).catch(asUnknown);
-  const consumers = exposure?.consumers.filter((one) => one.node !== member.name) ?? [];
+export async function announceConsumers({ cluster, flags, signal, note }: StopInput, node: string) {
+  const exposure = await readExposure(cluster, node).catch(asUnknown);
+  const consumers = exposure?.consumers.filter((one) => one.node !== node) ?? [];
   if (exposure === undefined || consumers.length === 0) return async () => {};
   note(`warning: the stop cancels these consumers: ${joinNames(consumerTexts(consumers))}`);
   const watch = { cluster, signal, clock: systemClock, report: () => {} };
@@ -35,7 +34,7 @@ export async function announceConsumers({ cluster, flags, signal, note }: StopIn
     if (cancelled.connections.length > 0) note(await closeConnections(watch, cancelled));
     if (cancelled.spared.length > 0) note(`warning: ${sparedText(cancelled)}`);
     await awaitConsumers(watch, cancelled.consumers, 30);
-    return stillMissing(consumers, await listLiveConsumers(cluster.api, consumers));
+    return stillMissing(consumers, await listLiveConsumers(cluster, consumers));
   };
   return async () => {
     const missing = (flags['keep-connections'] ? undefined : await reconnect().catch(asUnknown)) ?? consumers;

@@ -127,7 +127,7 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
   const checksQuorum = !probe.unverified && input.flags['allow-unavailable-queues'] !== true;
   if (checksQuorum) await assertNotQuorumCritical(member, probe);
   await assertStopIsSafe(input, member, probe);
-  const reconnectConsumers = await announceConsumers(input, member);
+  const reconnectConsumers = await announceConsumers(input, member.name);
   if (input.flags['dry-run']) return brokerResult(input, member, probe, 'runs', 'can be stopped');
   const sinceCheck = stopwatch();
   if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${machineOf(member, probe)}?`))) {

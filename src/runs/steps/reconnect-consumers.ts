@@ -36,7 +36,7 @@ export async function awaitCancelled(watch: Watch, exposure: Exposure): Promise<
     return { consumers: [], connections: [], spared: [] };
   return findCancelled(
     exposure,
-    await listLiveConsumers(api, exposure.consumers),
+    await listLiveConsumers(watch.cluster, exposure.consumers),
     await listClients(api),
     await readQueueOwners(api),
   );
@@ -58,7 +58,7 @@ export async function awaitConsumers(
   // Only a consumer that may return with another queue is recognised by its user, which can cost a request per connection.
   const list = consumers.some(({ ends }) => ends !== undefined) ? listSubscriptions : listConsumers;
   const ask = async () => {
-    const missing = stillMissing(consumers, await listLiveConsumers(cluster.api, consumers, list));
+    const missing = stillMissing(consumers, await listLiveConsumers(cluster, consumers, list));
     const queues = [...new Set(missing.map(({ vhost, queue }) => queueName(vhost, queue)))];
     return (
       queues.length === 0 || { reason: `consumers have not come back to ${joinNames(queues)}`, left: queues.length }

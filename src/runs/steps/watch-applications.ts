@@ -29,10 +29,7 @@ import { watchFlows } from './watch-flows.ts';
 export async function noteApplications(engine: Engine): Promise<ApplicationNotes> {
   const stored = loadNotes(engine);
   if (stored !== undefined) return stored;
-  const [usage, logs] = await Promise.all([
-    readLastingUsage(engine.cluster.api, engine.members[0]?.node),
-    readLogs(engine, new Map()),
-  ]);
+  const [usage, logs] = await Promise.all([readLastingUsage(engine.cluster), readLogs(engine, new Map())]);
   const since = engine.clock.now();
   const ongoing = mergeRefusals([...logs.values()].flat())
     .filter((refusal) => continuesAfter(refusal, 0) && overAt(refusal) > since)
@@ -152,7 +149,7 @@ const reconnectMs = 15_000;
 
 async function observe(engine: Engine, before: ApplicationNotes, stepEnded: number, unread: Map<string, string>) {
   const { cluster, clock, stopwatch } = engine;
-  const usage = await readUsage(cluster.api);
+  const usage = await readUsage(cluster);
   const logs = await readLogs(engine, unread);
   const notes = withOldRefusals(before, logs);
   const now = clock.now();

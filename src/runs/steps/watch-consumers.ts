@@ -15,6 +15,7 @@ import {
 } from '../../checks/survey/exposed-consumers.ts';
 import type { Member } from '../../cluster/stored-runs/member.ts';
 import { asUnknown } from '../../errors.ts';
+import { through } from '../../queues/listed-consumers.ts';
 import { andMore } from '../../text/first-few.ts';
 import { objectKey } from '../../text/object-key.ts';
 import { isAccepted } from '../engine/consent.ts';
@@ -53,7 +54,9 @@ export async function noteConsumers(
   const noted = stage === 'stop' ? readNotes<ConsumerNotes>(fileOf(engine)) : undefined;
   const earlier = noted?.node === member.name ? noted : undefined;
   const read = async ({ node }: Member) =>
-    earlier ? withoutLeavers(earlier, await listSubscriptions(node.api)) : readExposure(node.api, member.name, node);
+    earlier
+      ? withoutLeavers(earlier, await listSubscriptions(through(node)))
+      : readExposure(through(node), member.name);
   const exposure = (await engine.fromPeers(member, read).catch(asUnknown)) ?? earlier;
   if (exposure === undefined && stage === 'stop')
     warn('the cluster did not list its consumers, so the run cannot see those that this stop cancels');
@@ -92,8 +95,7 @@ export async function watchConsumers(engine: Engine, node?: string): Promise<voi
     const notes = readNotes<ConsumerNotes>(fileOf(engine));
     if (notes === undefined) return;
     await stopwatch.waiting(() => awaitConsumers({ cluster, clock, signal, report }, notes.consumers, timeout));
-    const list = () => listSubscriptions(cluster.api, engine.members[0]?.node);
-    const lost = stillMissing(notes.consumers, await listLiveConsumers(cluster.api, notes.consumers, list), 'none');
+    const lost = stillMissing(notes.consumers, await listLiveConsumers(cluster, notes.consumers), 'none');
     if (lost.length > 0) {
       const message = `the stop of ${notes.node} cancelled consumers that have not come back:\n${await lostText(engine, lost)}`;
       const findings = [...new Set(lost.map((one) => lostConsumerFinding(one, `the stop of ${notes.node}`)))];

@@ -152,7 +152,12 @@ test('a link has come back if it consumes under another cluster name, but not if
 
 test('a link is no client that a run must name or reconnect', async () => {
   const consumers = ['federation: events -> prod', 'orders'].map((name) => ({ queue: { vhost: '/', name } }));
-  expect(await listConsumers(api({ consumers }, '4.2.5'))).toMatchObject([{ queue: 'orders' }]);
+  expect(
+    await listConsumers({
+      api: api({ consumers }, '4.2.5'),
+      answering: () => Promise.reject(new Unavailable('no SSH')),
+    }),
+  ).toMatchObject([{ queue: 'orders' }]);
 });
 
 test('finds no link in a hidden virtual host, and says so', async () => {
