@@ -10,7 +10,7 @@ import { permissionKinds, teamKinds, vhostKinds } from '../definitions/document.
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.ts';
 import { importLosses } from '../definitions/import-losses.ts';
 import { explainFailedImport, verifyImport } from '../definitions/import-outcome.ts';
-import { JsonSyntaxError } from '../definitions/json-scanner.ts';
+import { JsonSyntaxError, TruncatedJson } from '../definitions/json-scanner.ts';
 import { isCopy, type PlacedDefinitions, placeDefinitions } from '../definitions/placement.ts';
 import { policyWritesOf } from '../definitions/policy-losses.ts';
 import {
@@ -124,9 +124,10 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       placed && pruning?.requireAllBindings(api, placed.objects),
     ]);
     if (keptType !== undefined) note(`Warning: ${keptType}`);
-    await this.context.acceptSideEffects(async () =>
-      placed ? this.losses(placed, rabbitmq, team?.plan.losses) : unreadPolicies(rabbitmq),
-    );
+    await this.context.acceptSideEffects(async () => {
+      if (placed) return this.losses(placed, rabbitmq, team?.plan.losses);
+      return parsed instanceof TruncatedJson ? [] : unreadPolicies(rabbitmq);
+    });
     if (flags['dry-run'] && placed !== undefined) {
       const { dryRunImport } = await import('../definitions/dry-run.ts');
       const preview = dryRunImport(api, placed, {

@@ -12,6 +12,9 @@ export interface MemberListener {
 /** The hint names the file, line, column and cause, and shows the place. */
 export class JsonSyntaxError extends DataError {}
 
+/** The text is valid as far as it goes, so not even a lenient parser accepts it. */
+export class TruncatedJson extends JsonSyntaxError {}
+
 type State = 'value' | 'firstItem' | 'item' | 'firstKey' | 'key' | 'colon' | 'comma' | 'end';
 
 const maxDepth = 500;
@@ -67,7 +70,8 @@ export class JsonScanner {
     while (this.#at < this.#text.length) {
       if (!(this.#inString ? this.#string(isLast) : this.#token(isLast))) return;
     }
-    if (isLast && this.#state !== 'end') throw this.#fault('the text ends too early; it may be truncated');
+    if (isLast && this.#state !== 'end')
+      throw this.#fault('the text ends too early; it may be truncated', TruncatedJson);
   }
 
   /** Like `#token`, returns false if it needs the next piece. */
@@ -191,7 +195,7 @@ export class JsonScanner {
     return new DataError(`${this.name} has no valid definitions: line ${this.#line} has ${what}`);
   }
 
-  #fault(cause: string): JsonSyntaxError {
+  #fault(cause: string, Kind = JsonSyntaxError): JsonSyntaxError {
     const [text, at] = [this.#text, this.#at];
     const surroundings = (this.#capture?.head ?? '') + text.slice(Math.max(0, at - 300), at + 30);
     // Broken JSON does not show where a secret ends, so only the punctuation is shown near one.
@@ -201,7 +205,7 @@ export class JsonScanner {
     const before = shown(text.slice(Math.max(this.#lineStart, at - 40), at));
     const after = shown(text.slice(at, at + 30).replace(/[\r\n].*/s, ''));
     const place = `${this.name}:${this.#line}:${at - this.#lineStart + 1}`;
-    return new JsonSyntaxError(`${this.name} is not valid JSON`, {
+    return new Kind(`${this.name} is not valid JSON`, {
       hint: `${place}: ${cause}\n${before}${after}\n${' '.repeat(before.length)}^`,
     });
   }
