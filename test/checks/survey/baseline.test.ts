@@ -108,7 +108,8 @@ test.each([
   ['a backlog with a consumer', 5000, true, true],
 ])('warns if %s is gone: %i, %s, %s', async (_, messages, hasConsumer, warns) => {
   const queue = { ...durable, vhost: '/', name: 'orders', node: 'rabbit@mq1', messages };
-  const answers = { queues: [queue], overview: {}, consumers: hasConsumer ? [{ queue }] : [] };
+  const consumer = { queue, channel_details: { connection_name: 'client' } };
+  const answers = { queues: [queue], overview: {}, consumers: hasConsumer ? [consumer] : [] };
   const baseline = await takeBaseline({ api: api(answers, '4.0.5') } as unknown as Cluster, []);
   expect(
     verdictLines(compareBaseline(baseline, { ...baseline, messages: 0 }))
